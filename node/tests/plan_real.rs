@@ -72,7 +72,7 @@ fn import_deduped(bytes: &[u8], duplicate_ids: u32, affected_seats: u32) -> onsa
     let imported = onsale_plan::read(bytes, &with_dedupe()).expect("the UUIDs are unique");
     let report = &imported.report;
     assert!(report.warnings.is_empty(), "{report:#?}");
-    assert_eq!(report.rows_put_in_sequence, 0);
+    assert_eq!(report.reordered_rows, 0);
     let written = onsale_plan::write(&imported.seat_map);
     let reimported = onsale_plan::read(&written, &Options::default()).unwrap();
     assert_eq!(reimported.seat_map, imported.seat_map);

@@ -90,7 +90,7 @@ impl NodeProcess {
                     cluster: engine.cluster.clone(),
                     sales: Arc::clone(&engine.sales),
                     gateway: engine.gateway.clone(),
-                    organisers: Organisers::new(Arc::clone(&engine.place), engine.gateway.clone()),
+                    organisers: Organisers::new(Arc::clone(&engine.router), engine.gateway.clone()),
                     mover: Arc::clone(&engine.mover),
                 };
                 if has_gates {

@@ -92,8 +92,12 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Output> {
     let mut lines: Vec<Line> = channels.flat_map(|channel| channel.lines).collect();
     // Lines that free seats come first. Orders follow in their original order, so that they get the same numbers.
     lines.sort_by_key(|line| {
-        let stage = line.what.told.min(Acknowledged::Confirmed);
-        (line.event_id, stage, line.what.number.unwrap_or(u32::MAX))
+        let stage = line.request.acknowledged.min(Acknowledged::Confirmed);
+        (
+            line.event_id,
+            stage,
+            line.request.number.unwrap_or(u32::MAX),
+        )
     });
     let mut report = Report {
         dry_run: args.dry_run,
@@ -107,10 +111,10 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Output> {
         report.untried = std::mem::take(&mut lines).len();
     }
     for (count, mut line) in lines.into_iter().enumerate() {
-        if let Some(price) = &mut line.what.price {
+        if let Some(price) = &mut line.request.price {
             price.may_differ |= args.at_any_price;
         }
-        line.what.keep_codes = !args.allow_new_codes;
+        line.request.keep_codes = !args.allow_new_codes;
         let result =
             enter(client, &line).and_then(|outcome| record(client, &line, outcome, &mut report));
         result.with_context(|| {
@@ -156,7 +160,7 @@ type Outcome = Result<Reinstated, String>;
 fn enter(client: &Client, line: &Line) -> anyhow::Result<Outcome> {
     match &line.by_hand {
         Some(reason) => Ok(Err(format!("needs manual action: {reason}"))),
-        None => post(client, line.event_id, "reinstatements", &line.what),
+        None => post(client, line.event_id, "reinstatements", &line.request),
     }
 }
 
@@ -167,16 +171,16 @@ fn record(
     outcome: Outcome,
     report: &mut Report,
 ) -> anyhow::Result<()> {
-    let is_confirmed = line.what.told == Acknowledged::Confirmed;
-    let sold = line.what.seats.iter().filter(|_| is_confirmed);
+    let is_confirmed = line.request.acknowledged == Acknowledged::Confirmed;
+    let sold = line.request.seats.iter().filter(|_| is_confirmed);
     let last =
         |run: &ReinstatedSeats| (u64::from(run.first) + u64::from(run.count)).saturating_sub(1);
     let seats: Vec<String> = sold
         .map(|run| format!("{}:{}-{}", run.section, run.first, last(run)))
         .collect();
     let remark = |reason: String| Remark {
-        partner_id: line.what.partner_id,
-        channel: line.what.channel,
+        partner_id: line.request.partner_id,
+        channel: line.request.channel,
         event_id: line.event_id,
         id: line.id(),
         seats: seats.clone(),
@@ -210,7 +214,7 @@ fn record(
 
 /// Blocks the seats of a confirmed order, because its buyer has tickets for them.
 fn block_seats(client: &Client, line: &Line) -> anyhow::Result<Reinstated> {
-    if line.what.told != Acknowledged::Confirmed {
+    if line.request.acknowledged != Acknowledged::Confirmed {
         return Ok(Reinstated::default());
     }
     // Omit unrelated fields, so that an error in one of them cannot leave the seats on sale.
@@ -219,7 +223,7 @@ fn block_seats(client: &Client, line: &Line) -> anyhow::Result<Reinstated> {
         payment_reference: String::new(),
         reissues: Vec::new(),
         price: None,
-        ..line.what.clone()
+        ..line.request.clone()
     };
     let mut outcome: Outcome = post(client, line.event_id, "reinstatements", &seats)?;
     // Blocking is refused as a whole when a buyer takes one of the seats at that moment.

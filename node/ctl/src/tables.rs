@@ -223,7 +223,7 @@ pub fn nodes(list: &NodeList) -> String {
         let row = [
             node.node_id.to_string(),
             match &node.state {
-                state if node.lost_folder => format!("{state}, new data directory"),
+                state if node.has_lost_data_dir => format!("{state}, new data directory"),
                 state if node.absent => format!("{state}, absent"),
                 state if node.silent => format!("{state}, unreachable"),
                 state => state.clone(),

@@ -61,13 +61,13 @@ pub struct Settings {
 pub struct Engine {
     pub sales: Arc<Sales>,
     /// Routes each event to the node that leads it.
-    pub place: Arc<ClusterRouter>,
+    pub router: Arc<ClusterRouter>,
     pub cluster: Cluster,
     pub gateway: Gateway,
     /// Drives the moves of sales between groups, until it is dropped.
     pub mover: Arc<Mover>,
     /// Authenticates API keys and tokens.
-    pub door: Authenticator,
+    pub authenticator: Authenticator,
     pub tracer: Tracer,
     /// The caller must report the outcomes of holds to it.
     pub risk: Arc<dyn RiskScorer>,
@@ -237,11 +237,11 @@ impl Engine {
         );
         Ok(Engine {
             sales,
-            place: router,
+            router,
             cluster,
             gateway,
             mover,
-            door: authenticator,
+            authenticator,
             tracer,
             risk: partners.risk(),
             shedder: partners.shedder(),

@@ -170,11 +170,11 @@ impl Running {
         // `courier` the notification dispatcher.
         let Engine {
             sales,
-            place: router,
+            router,
             cluster,
             gateway,
             mover,
-            door: authenticator,
+            authenticator,
             tracer,
             risk: risk_scorer,
             waits: wait_times,
@@ -239,14 +239,14 @@ impl Running {
 
         // Start the admin service, its tasks for data retention and schedules, and the HTTP API.
         let admin = Arc::new(Admin::new(Parts {
-            courier: Arc::clone(&dispatcher),
+            dispatcher: Arc::clone(&dispatcher),
             cluster: cluster.clone(),
-            place: router,
+            router,
             gateway,
             mover,
             shedder,
             breakers,
-            door: authenticator,
+            authenticator,
             index,
             forecasts,
             components: components.clone(),

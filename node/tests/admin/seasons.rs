@@ -3,7 +3,7 @@
 
 use onsale_proto::channel::v1 as pb;
 use onsale_tickets::Scanner;
-use onsale_tickets::kit::Passage;
+use onsale_tickets::bundle::Passage;
 use serde_json::{Value, json};
 
 use crate::admin::CLUSTER;

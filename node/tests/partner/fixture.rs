@@ -256,7 +256,7 @@ impl PassKeys for TrustedKeys {
 pub struct TraceSink(Mutex<Vec<TracePart>>);
 
 impl Sink for TraceSink {
-    fn tell(&self, part: TracePart, metrics: &TraceMetrics) {
+    fn export(&self, part: TracePart, metrics: &TraceMetrics) {
         metrics.observe_exported(part.spans.len());
         self.0.lock().unwrap().push(part);
     }

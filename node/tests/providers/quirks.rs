@@ -279,10 +279,10 @@ pub fn new_client(env: &TestEnv, hours: u64) -> Arc<dyn Account> {
         }
     }
     let shop = AccountContext {
-        wire: Box::new(ShiftedWire(hours)),
+        transport: Box::new(ShiftedWire(hours)),
         title: "Tickets".into(),
-        news: format!("{PUBLIC_URL}/payments/{}/news", env.config.name),
-        back: Box::new(|_| format!("{PUBLIC_URL}/back")),
+        webhook_url: format!("{PUBLIC_URL}/payments/{}/news", env.config.name),
+        return_url: Box::new(|_| format!("{PUBLIC_URL}/back")),
     };
     env.config
         .account

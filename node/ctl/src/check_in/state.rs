@@ -8,7 +8,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use onsale_api::requests::{Redeem, UPLOAD_MAX};
-use onsale_tickets::kit::{OfflineBundle, Passage, Passed};
+use onsale_tickets::bundle::{OfflineBundle, Passage, Passed};
 use onsale_tickets::{Scanner, Verdict};
 use serde::{Deserialize, Serialize};
 
@@ -45,17 +45,17 @@ struct Line {
 }
 
 /// Saves a newly downloaded bundle and the clock offset.
-pub fn store(dir: &Path, kit: OfflineBundle) -> anyhow::Result<Bundle> {
-    let shift_ms = kit.kit.made_at_ms as i64 - files::now_ms() as i64;
-    files::write_json(&dir.join(BUNDLE), &kit)?;
+pub fn store(dir: &Path, bundle: OfflineBundle) -> anyhow::Result<Bundle> {
+    let shift_ms = bundle.contents.made_at_ms as i64 - files::now_ms() as i64;
+    files::write_json(&dir.join(BUNDLE), &bundle)?;
     files::write_json(&dir.join(CLOCK), &shift_ms)?;
-    Bundle::new(kit, shift_ms)
+    Bundle::new(bundle, shift_ms)
 }
 
 impl Bundle {
-    fn new(kit: OfflineBundle, shift_ms: i64) -> anyhow::Result<Bundle> {
+    fn new(bundle: OfflineBundle, shift_ms: i64) -> anyhow::Result<Bundle> {
         Ok(Bundle {
-            scanner: Scanner::new(kit).context("the offline bundle is corrupt")?,
+            scanner: Scanner::new(bundle).context("the offline bundle is corrupt")?,
             shift_ms,
         })
     }
@@ -107,15 +107,15 @@ impl State {
             _lock: lock,
         };
         if state.dir.join(BUNDLE).exists() {
-            let kit: OfflineBundle = files::read_json(&state.dir.join(BUNDLE))?;
+            let bundle: OfflineBundle = files::read_json(&state.dir.join(BUNDLE))?;
             ensure!(
-                kit.kit.event_id == event_id,
+                bundle.contents.event_id == event_id,
                 "{} is the data directory for event {}. Choose another with --data-dir",
                 state.dir.display(),
-                kit.kit.event_id
+                bundle.contents.event_id
             );
             let shift_ms = files::read_json(&state.dir.join(CLOCK)).unwrap_or(0);
-            state.set_bundle(Bundle::new(kit, shift_ms)?);
+            state.set_bundle(Bundle::new(bundle, shift_ms)?);
         }
         Ok(state)
     }

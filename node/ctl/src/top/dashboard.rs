@@ -225,7 +225,7 @@ fn node_problems(node: &NodeView, sample: &Sample) -> Vec<String> {
     let id = node.node_id;
     let mut messages = Vec::new();
     let is_silent = sample.groups.silent_nodes.contains(&id);
-    if node.lost_folder {
+    if node.has_lost_data_dir {
         messages.push(
             "runs without its original data directory, which is lost or not mounted".to_owned(),
         );
@@ -344,7 +344,7 @@ mod tests {
             groups: 1,
             leads: 0,
             answering: false,
-            lost_folder: false,
+            has_lost_data_dir: false,
             silent: false,
             knows_log_level: None,
         };

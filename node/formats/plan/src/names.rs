@@ -30,7 +30,7 @@ pub struct Named<'m> {
 
 /// The reason why a seat name cannot be resolved.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-pub enum NameFault {
+pub enum NameError {
     #[error("{name:?}: the plan has no such {what}; it has {there_are}")]
     Unknown {
         name: String,
@@ -178,18 +178,18 @@ fn monotonic_runs(seats: &[Seat]) -> Vec<&[Seat]> {
 
 /// Resolves `SECTION/ROW`, `SECTION/ROW/SEAT` or `SECTION/ROW/FIRST-LAST`. The section is optional if the plan has only
 /// one.
-pub fn resolve(map: &SeatMap, name: &str) -> Result<SeatRange, NameFault> {
+pub fn resolve(map: &SeatMap, name: &str) -> Result<SeatRange, NameError> {
     let query = fold(name);
     match find_closest(map, &query)[..] {
         [only] if only.reverses => Err(reversal_error(map, name, only.seats)),
         [only] => Ok(only.seats),
         [] => Err(unknown_error(map, name, &query)),
-        _ => Err(NameFault::Ambiguous { name: name.into() }),
+        _ => Err(NameError::Ambiguous { name: name.into() }),
     }
 }
 
 /// Like [`resolve`], but also accepts a row that is stored in several parts, as it is after a revision has added seats.
-pub fn resolve_parts(map: &SeatMap, name: &str) -> Result<Vec<SeatRange>, NameFault> {
+pub fn resolve_parts(map: &SeatMap, name: &str) -> Result<Vec<SeatRange>, NameError> {
     let error = match resolve(map, name) {
         Ok(range) => return Ok(vec![range]),
         Err(error) => error,
@@ -246,12 +246,12 @@ fn respell_section(map: &SeatMap, query: &str) -> Option<String> {
     Some(format!("{}/{rest}", map.sections[at].name))
 }
 
-fn reversal_error(map: &SeatMap, name: &str, seats: SeatRange) -> NameFault {
+fn reversal_error(map: &SeatMap, name: &str, seats: SeatRange) -> NameError {
     let parts: Vec<String> = seat_names(map, seats)
         .iter()
         .map(Named::to_string)
         .collect();
-    NameFault::Turns {
+    NameError::Turns {
         name: name.into(),
         count: seats.count,
         instead: parts.join(" and "),
@@ -342,7 +342,7 @@ fn fold(name: &str) -> String {
 }
 
 /// Names the first part of `query` that the plan lacks (section, row or seat), and lists the alternatives.
-fn unknown_error(map: &SeatMap, name: &str, query: &str) -> NameFault {
+fn unknown_error(map: &SeatMap, name: &str, query: &str) -> NameError {
     let sections = map.sections.iter().filter(|it| !it.retired);
     let section = sections.clone().find_map(|section| {
         let name = fold(&section.name);
@@ -367,7 +367,7 @@ fn unknown_error(map: &SeatMap, name: &str, query: &str) -> NameFault {
     if names.is_empty() {
         suggestions = "standing places only, which have no names".into();
     }
-    NameFault::Unknown {
+    NameError::Unknown {
         name: name.into(),
         what: kind,
         there_are: suggestions,

@@ -27,7 +27,8 @@ pub struct Report {
     /// Gaps within rows that separate neighbouring seats.
     pub aisles: u32,
     /// Rows that were reordered, because their seats were not listed in physical order.
-    pub rows_put_in_sequence: u32,
+    #[serde(rename = "rows_put_in_sequence")]
+    pub reordered_rows: u32,
     pub accessible: u32,
     pub companion: u32,
     pub restricted_view: u32,

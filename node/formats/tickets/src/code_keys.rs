@@ -4,7 +4,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use ed25519_dalek::VerifyingKey;
 
-use crate::kit::Kit;
+use crate::bundle::Kit;
 use crate::rotating::{self, Rotating};
 use crate::{CodeError, VerifiedCode, keyboard, signed};
 

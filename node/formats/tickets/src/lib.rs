@@ -5,6 +5,7 @@
 //! (`kit`). `wallet` puts codes into Apple and Google passes, and `pdf` into printable tickets.
 
 mod bitmap;
+pub mod bundle;
 mod cache;
 mod code_keys;
 mod derived;
@@ -12,7 +13,6 @@ mod draw;
 mod gate_name;
 mod id;
 mod keyboard;
-pub mod kit;
 mod number;
 pub mod pdf;
 pub mod picture;

@@ -11,7 +11,7 @@ use onsale_domain::check_in::{CheckInPolicy, Scan, normalize_name};
 use onsale_domain::import::barcode_key;
 use onsale_units::text::{normal_forms, person};
 
-use crate::kit::{Listed, OfflineBundle, Passage, Passed};
+use crate::bundle::{Listed, OfflineBundle, Passage, Passed};
 use crate::verdict::NAME_MATCHES_MAX;
 use crate::{Claim, CodeError, CodeKeys, DocumentError, TicketId, Verdict};
 
@@ -49,27 +49,27 @@ impl Scanner {
     /// Returns `None` if a key or a ticket ID in the bundle is malformed.
     pub fn new(bundle: OfflineBundle) -> Option<Scanner> {
         let OfflineBundle {
-            kit,
+            contents,
             season_codes,
             number_generations,
         } = bundle;
         let mut scanner = Scanner {
-            keys: CodeKeys::from_bundle(&kit)?,
+            keys: CodeKeys::from_bundle(&contents)?,
             policy: CheckInPolicy {
-                rules: kit.ways.into_iter().map(|rule| rule.0).collect(),
-                offsets: kit.offsets,
+                rules: contents.ways.into_iter().map(|rule| rule.0).collect(),
+                offsets: contents.offsets,
             },
-            is_cancelled: kit.is_cancelled,
-            real_names: kit.real_names,
-            types: kit.types,
-            orders: kit.orders,
-            tickets: HashMap::with_capacity(kit.tickets.len()),
+            is_cancelled: contents.is_cancelled,
+            real_names: contents.real_names,
+            types: contents.types,
+            orders: contents.orders,
+            tickets: HashMap::with_capacity(contents.tickets.len()),
             index: BTreeMap::new(),
             imported: HashMap::new(),
             season_codes,
             number_generations,
         };
-        for ticket in kit.tickets {
+        for ticket in contents.tickets {
             let id: TicketId = ticket.id.parse().ok()?;
             let number = id.number;
             if let Ok(key) = u64::from_str_radix(&ticket.barcode, 16) {

@@ -10,7 +10,7 @@ use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::kit::{Listed, Passage};
+use crate::bundle::{Listed, Passage};
 use crate::{CodeError, TicketId};
 
 /// The most tickets that are listed when several holders have the same name.

@@ -3,7 +3,7 @@
 //! A `Kit` is the scanner's offline bundle, and `Listed` is a ticket in it. A `Passage` is one scan, which `decide`
 //! decides and `record_scan` records. A *medium* is a wristband or card.
 
-use onsale_tickets::kit::{Kit, Listed, OfflineBundle, Passage, Passed};
+use onsale_tickets::bundle::{Kit, Listed, OfflineBundle, Passage, Passed};
 use onsale_tickets::{Claim, EventKey, Scanner, TicketId};
 
 const NOW_MS: u64 = 1_800_000_000_000;
@@ -140,13 +140,13 @@ fn rotating_only_ticket_refuses_its_static_code() {
         is_rotating_only: true,
         ..Listed::default()
     }];
-    let kit = Kit {
+    let bundle = Kit {
         orders: 1,
         tickets,
         ..key().code_keys().to_bundle()
     };
     let mut scanner = Scanner::new(OfflineBundle {
-        kit,
+        contents: bundle,
         ..OfflineBundle::default()
     })
     .unwrap();

@@ -192,7 +192,7 @@ impl CatalogueService for Catalogue {
                 let summary = SaleSummary::for_channel(sale, channel, now_ms);
                 (summary, sale.rules().test_mode)
             },
-            |cached: &ArchiveSummary| Some((cached.figures.clone(), cached.test_mode)),
+            |cached: &ArchiveSummary| Some((cached.sale.clone(), cached.test_mode)),
         );
         let (summary, test_mode) = reads::await_local(deadline, read).await?;
         let event = match self.port.router().event(sale) {

@@ -113,7 +113,7 @@ async fn read(
                     let summary = SaleSummary::for_channel(sale, Some(channel), now_ms);
                     (summary, Some((tickets, offer, listed)))
                 },
-                move |note: &ArchiveSummary| skip_archive.then(|| (note.figures.clone(), None)),
+                move |note: &ArchiveSummary| skip_archive.then(|| (note.sale.clone(), None)),
             );
             let (summary, parts) = reads::await_local(deadline, read).await?;
             let offer = if let Some((tickets, mut offer, listed)) = parts {

@@ -23,7 +23,7 @@ pub fn routes(routes: &mut RouteTable) {
         .body::<Upload>().response::<responses::Uploaded>()
         .summary("Uploads the scans that a gate made while offline.");
     routes.get("/v1/events/{event_id}/gate/bundle", needs(CheckTickets).all_orders(true), offline_bundle)
-        .response::<onsale_tickets::kit::OfflineBundle>()
+        .response::<onsale_tickets::bundle::OfflineBundle>()
         .summary("Returns the offline bundle, which lets a scanner work without a network.");
     routes.get("/v1/events/{event_id}/gate", needs(CheckTickets), report)
         .response::<responses::GateReport>()

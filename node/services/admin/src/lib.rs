@@ -98,13 +98,13 @@ pub struct Settings {
 pub struct Parts {
     pub cluster: Cluster,
     /// Finds the replica or leader of an event.
-    pub place: Arc<ClusterRouter>,
+    pub router: Arc<ClusterRouter>,
     pub gateway: Gateway,
     pub mover: Arc<onsale_actors::moves::Mover>,
     pub shedder: Arc<onsale_engine::shedding::Shedder>,
     pub breakers: onsale_auth::breaker::Breakers,
     /// Verifies API keys and sessions.
-    pub door: Authenticator,
+    pub authenticator: Authenticator,
     /// `None` if the index is disabled.
     pub index: Option<Index>,
     pub forecasts: Arc<ForecastStore>,
@@ -113,7 +113,7 @@ pub struct Parts {
     /// True when the node is about to stop.
     pub leaving: watch::Receiver<bool>,
     /// Delivers emails, webhooks and other notifications.
-    pub courier: Arc<notifications::Dispatcher>,
+    pub dispatcher: Arc<notifications::Dispatcher>,
     pub logs: Logs,
     pub tracer: Tracer,
 }
@@ -206,7 +206,7 @@ impl Admin {
             _also_bought: parts
                 .index
                 .clone()
-                .map(|index| parts.place.recommend_from(index)),
+                .map(|index| parts.router.recommend_from(index)),
             payment_updates: Batcher::new(parts.gateway.clone(), commands::RETRY_TIMEOUT),
             parts,
             known_tills: Default::default(),
@@ -297,15 +297,15 @@ impl Admin {
     }
 
     pub fn authenticator(&self) -> &Authenticator {
-        &self.parts.door
+        &self.parts.authenticator
     }
 
     fn router(&self) -> &Arc<ClusterRouter> {
-        &self.parts.place
+        &self.parts.router
     }
 
     fn dispatcher(&self) -> &notifications::Dispatcher {
-        &self.parts.courier
+        &self.parts.dispatcher
     }
 
     /// Returns the languages in which this node writes to buyers.

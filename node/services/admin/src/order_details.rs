@@ -17,7 +17,7 @@ use onsale_domain::{Sale, Ticket};
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::seat_names::{place_name, ticket_seat_name};
 use onsale_proto::channel::v1::SeatMap;
-use onsale_tickets::kit::Listed;
+use onsale_tickets::bundle::Listed;
 use onsale_tickets::{EventKey, TicketId};
 use serde_json::Value;
 

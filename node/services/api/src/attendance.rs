@@ -1,6 +1,6 @@
 //! JSON types for check-in: searching for tickets at the door, undoing scans and counting attendance.
 
-use onsale_tickets::kit::Passage;
+use onsale_tickets::bundle::Passage;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

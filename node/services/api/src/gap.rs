@@ -46,16 +46,17 @@ pub struct Line {
     /// Set if the line can only be reinstated from a recording. Contains the reason.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub by_hand: Option<String>,
-    pub what: Reinstate,
+    #[serde(rename = "what")]
+    pub request: Reinstate,
 }
 
 impl Line {
     /// Returns the ID of the order, or of the hold that was released.
     pub fn id(&self) -> String {
-        self.what
+        self.request
             .order_id
             .as_ref()
-            .unwrap_or(&self.what.hold_id)
+            .unwrap_or(&self.request.hold_id)
             .to_lowercase()
     }
 }

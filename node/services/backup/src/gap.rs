@@ -65,7 +65,7 @@ pub(crate) fn between(
         lines.push(Line {
             event_id,
             by_hand: manual_reason.map(str::to_owned),
-            what: change,
+            request: change,
         });
     }
     // Tickets that were transferred to another person after the restore point. A transfer reissues the ticket's code.
@@ -86,7 +86,7 @@ pub(crate) fn between(
                     "its ticket {place} was transferred: the new code is valid, but the \
                      original buyer can read it"
                 )),
-                what: order_change(Acknowledged::Given, last, &order),
+                request: order_change(Acknowledged::Given, last, &order),
             });
         }
     }
@@ -98,7 +98,7 @@ pub(crate) fn between(
     lines.extend(released.map(|hold| Line {
         event_id,
         by_hand: None,
-        what: hold_release(last, hold),
+        request: hold_release(last, hold),
     }));
     lines
 }
@@ -194,7 +194,7 @@ fn order_change(kind: Acknowledged, sale: &Sale, order: &Order) -> Reinstate {
     let name = |stop| sale.inventory().line.as_ref()?.stops.get(usize::from(stop));
     Reinstate {
         reissues,
-        told: kind,
+        acknowledged: kind,
         partner_id: order.partner.0,
         channel: order.channel.0,
         hold_id: id_text(order.hold.0),
@@ -214,7 +214,7 @@ fn order_change(kind: Acknowledged, sale: &Sale, order: &Order) -> Reinstate {
 fn hold_release(sale: &Sale, hold: &Hold) -> Reinstate {
     Reinstate {
         reissues: Vec::new(),
-        told: Acknowledged::Released,
+        acknowledged: Acknowledged::Released,
         partner_id: hold.partner.0,
         channel: hold.channel.0,
         hold_id: id_text(hold.id.0),
@@ -252,7 +252,7 @@ pub(crate) fn by_channel(
 ) -> Gap {
     let mut channels = BTreeMap::<_, Vec<Line>>::new();
     for line in lines {
-        let key = (line.what.partner_id, line.what.channel);
+        let key = (line.request.partner_id, line.request.channel);
         channels.entry(key).or_default().push(line);
     }
     let channel = |((partner_id, channel), lines)| {

@@ -48,7 +48,7 @@ pub struct Restored {
     pub node: NodeEntry,
     pub at_ms: u64,
     /// The report on the later changes that were carried over.
-    pub mended: CarriedOver,
+    pub carried_over: CarriedOver,
     /// The changes that were acknowledged after the restore point.
     pub gap: Gap,
     pub digests: u64,
@@ -202,7 +202,7 @@ pub(crate) async fn restore_into(
         data_dir: dir,
         node,
         at_ms,
-        mended: report,
+        carried_over: report,
         gap,
         digests: state.digests,
         fenced,
@@ -312,11 +312,11 @@ impl fmt::Display for Restored {
 
 impl Restored {
     pub fn orders(&self) -> usize {
-        self.mended.orders.values().sum()
+        self.carried_over.orders.values().sum()
     }
 
     fn describe(&self, f: &mut fmt::Formatter<'_>, rejoining: Option<&[u64]>) -> fmt::Result {
-        let report = &self.mended;
+        let report = &self.carried_over;
         let at = onsale_api::local_time::utc_and_local(&format_time(self.at_ms));
         let (events, orders) = (report.orders.len(), self.orders());
         writeln!(
@@ -335,7 +335,9 @@ impl Restored {
         for channel in &self.gap.channels {
             let count = |kinds: &[Acknowledged]| {
                 let lines = channel.lines.iter();
-                lines.filter(|line| kinds.contains(&line.what.told)).count()
+                lines
+                    .filter(|line| kinds.contains(&line.request.acknowledged))
+                    .count()
             };
             writeln!(
                 f,
@@ -357,7 +359,7 @@ impl Restored {
         f: &mut fmt::Formatter<'_>,
         rejoining: Option<&[u64]>,
     ) -> fmt::Result {
-        let (report, node, dir) = (&self.mended, &self.node, self.data_dir.display());
+        let (report, node, dir) = (&self.carried_over, &self.node, self.data_dir.display());
         match rejoining {
             Some([]) => writeln!(f, "next: start the node")?,
             Some(others) => writeln!(

@@ -43,7 +43,7 @@ const CENTURY_MS: u64 = 100 * 365 * 86_400_000;
 
 /// The data that lets a scan of all events skip loading an archived one.
 pub struct ArchiveSummary {
-    pub figures: SaleSummary,
+    pub sale: SaleSummary,
     pub test_mode: bool,
     pub schedule: Option<Schedule>,
     pub attention: Counts,
@@ -113,7 +113,7 @@ impl Archive for DirectoryArchive {
         let till_times = || sale.all_till_entries().map(|entry| entry.at_ms);
         let content = ArchiveSummary {
             business: None,
-            figures: summary,
+            sale: summary,
             test_mode: sale.rules().test_mode,
             schedule: ArchiveSummary::schedule_of(sale),
             attention: crate::attention::counts(sale, now_ms),

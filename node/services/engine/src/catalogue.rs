@@ -210,7 +210,7 @@ async fn read_summary(
             let channel = reader.map(|reader| reader.channel);
             let read = replica.read_or_cached(
                 move |sale, now_ms| SaleSummary::for_channel(sale, channel, now_ms),
-                |note: &ArchiveSummary| Some(note.figures.clone()),
+                |note: &ArchiveSummary| Some(note.sale.clone()),
             );
             read.await.ok()
         }

@@ -113,7 +113,7 @@ impl State {
             return None;
         }
         let read = |summary: &ArchiveSummary| {
-            let is_done = summary.figures.phase == EventPhase::Closed
+            let is_done = summary.sale.phase == EventPhase::Closed
                 && summary.attention.iter().all(|it| *it == 0);
             let business = summary.business().filter(|_| is_done)?;
             Some(Finished {

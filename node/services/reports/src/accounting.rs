@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use onsale_api::accounting::{AccountingRows, DailyRevenue, Revenue};
 
-use crate::Kind::{Count, Moment, Money, Text};
+use crate::Kind::{Count, Money, Text, Timestamp};
 use crate::{Cell, Column, EventFacts, Provenance, Row, Table};
 
 /// A column's name, and the function that computes it.
@@ -81,7 +81,7 @@ impl Accounting {
         let mut columns = match self.by {
             AccountingRows::Event => vec![
                 Column::new("event", Text),
-                Column::new("starts_at", Moment),
+                Column::new("starts_at", Timestamp),
                 Column::new("zone", Text),
                 Column::new("event_id", Text),
             ],
@@ -120,7 +120,7 @@ fn first_cells(group: &Group, event: &EventFacts) -> Row {
         Group::Dates(dates) => vec![Cell::text(dates)],
         Group::Event(..) => vec![
             Cell::text(&event.name),
-            event.start().map_or(Cell::Empty, Cell::Moment),
+            event.start().map_or(Cell::Empty, Cell::Timestamp),
             Cell::text(event.zone.name()),
             Cell::text(event.event_id),
         ],

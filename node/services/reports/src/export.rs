@@ -36,10 +36,10 @@ impl Table {
         }
         let zone = Zone::find(&self.about.zone).unwrap_or_default();
         let start = zone.parse_time(&self.about.starts_at);
-        let start = start.map_or(Cell::Empty, |at_ms| Cell::Moment(zone.local(at_ms)));
+        let start = start.map_or(Cell::Empty, |at_ms| Cell::Timestamp(zone.local(at_ms)));
         self.columns.extend([
             Column::new("event", Kind::Text),
-            Column::new("starts_at", Kind::Moment),
+            Column::new("starts_at", Kind::Timestamp),
         ]);
         for row in &mut self.rows {
             row.extend([Cell::text(&self.about.event), start.clone()]);
@@ -132,7 +132,7 @@ fn csv_line(out: &mut Vec<u8>, row: &Row) -> io::Result<()> {
             Cell::Count(count) => write!(out, "{count}")?,
             Cell::Money(minor, decimals) => write!(out, "{}", decimal(*minor, *decimals))?,
             Cell::Share(share) => write!(out, "{share}")?,
-            Cell::Moment(local) => write!(out, "{local}")?,
+            Cell::Timestamp(local) => write!(out, "{local}")?,
         }
     }
     out.write_all(b"\r\n")

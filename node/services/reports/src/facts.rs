@@ -125,7 +125,7 @@ impl EventFacts {
     }
 
     pub fn timestamp(&self, unix_ms: i64) -> Cell {
-        Cell::Moment(self.zone.local(unix_ms))
+        Cell::Timestamp(self.zone.local(unix_ms))
     }
 
     pub fn partner(&self, partner: PartnerId) -> Cell {

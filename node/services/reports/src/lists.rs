@@ -10,7 +10,7 @@ use onsale_engine::seat_names::ticket_seat_name;
 use onsale_plan::names::{SeatRange, seat_names};
 use onsale_tickets::TicketId;
 
-use crate::Kind::{Count, Moment, Money, Text};
+use crate::Kind::{Count, Money, Text, Timestamp};
 use crate::{Cell, Column, EventFacts, OrderFacts, Row};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -21,14 +21,14 @@ pub enum List {
 
 /// IDs are text, because a spreadsheet keeps only 15 digits of a number.
 const SHARED_COLUMNS: [Column; 8] = [
-    Column::new("placed_at", Moment),
+    Column::new("placed_at", Timestamp),
     Column::new("zone", Text),
     Column::new("partner", Text),
     Column::new("event", Text),
     Column::new("event_id", Text),
     Column::new("order_id", Text),
     Column::new("currency", Text),
-    Column::new("starts_at", Moment),
+    Column::new("starts_at", Timestamp),
 ];
 
 const ORDER_COLUMNS: [Column; 10] = [
@@ -50,7 +50,7 @@ const TICKET_COLUMNS: [Column; 7] = [
     Column::new("ticket_type", Text),
     Column::new("holder", Text),
     Column::new("name", Text),
-    Column::new("entered_at", Moment),
+    Column::new("entered_at", Timestamp),
     Column::summed("price", Money),
 ];
 

@@ -19,7 +19,8 @@ pub enum Kind {
     /// From 0 to 1.
     Share,
     /// An RFC 3339 timestamp in the event's time zone.
-    Moment,
+    #[serde(rename = "moment")]
+    Timestamp,
 }
 
 #[derive(Clone, Debug, Serialize, JsonSchema)]
@@ -39,7 +40,7 @@ pub enum Cell {
     Money(i64, u8),
     Share(f64),
     /// A timestamp in the venue's time zone.
-    Moment(Local),
+    Timestamp(Local),
 }
 
 pub type Row = Vec<Cell>;
@@ -155,7 +156,7 @@ impl Serialize for Cell {
             Cell::Count(count) => serializer.serialize_i64(*count),
             Cell::Money(minor, decimals) => serializer.serialize_str(&decimal(*minor, *decimals)),
             Cell::Share(share) => serializer.serialize_f64(*share),
-            Cell::Moment(local) => serializer.collect_str(local),
+            Cell::Timestamp(local) => serializer.collect_str(local),
         }
     }
 }

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use onsale_api::reports::Step;
 use onsale_domain::ids::PartnerId;
 
-use crate::Kind::{Count, Moment, Money, Share, Text};
+use crate::Kind::{Count, Money, Share, Text, Timestamp};
 use crate::{Cell, Column, EventFacts, OrderFacts, Row};
 
 pub use self::people::{Entries, Funnel, ReturningBuyers};
@@ -92,7 +92,7 @@ impl Tally for Sales {
     fn columns(&self) -> &'static [Column] {
         const {
             &[
-                Column::new("from", Moment),
+                Column::new("from", Timestamp),
                 ORDERS,
                 TICKETS,
                 AMOUNT,
@@ -245,7 +245,7 @@ impl Tally for WeeklySales {
         const {
             &[
                 Column::new("event", Text),
-                Column::new("starts_at", Moment),
+                Column::new("starts_at", Timestamp),
                 Column::new("weeks_before", Count),
                 Column::new("tickets", Count),
                 Column::new("tickets_so_far", Count),

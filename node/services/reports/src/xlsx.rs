@@ -140,7 +140,7 @@ impl Workbook {
     fn begin_table(&mut self) -> io::Result<()> {
         let columns = self.columns.clone();
         let widths = columns.iter().map(|column| match column.kind {
-            Kind::Text | Kind::Moment => 22,
+            Kind::Text | Kind::Timestamp => 22,
             Kind::Count | Kind::Money | Kind::Share => column.name.len().max(10) + 3,
         });
         let frozen =
@@ -251,7 +251,7 @@ fn write_row(xml: &mut String, row: &Row, is_bold: bool) {
                 &decimal(*minor, *decimals),
             ),
             Cell::Share(share) => number(SHARE, share),
-            Cell::Moment(local) => number(
+            Cell::Timestamp(local) => number(
                 DATE,
                 &(local.clock_ms().div_euclid(1000) as f64 / 86_400.0 + DAYS_UNTIL_1970),
             ),

@@ -4,7 +4,7 @@ use std::time::Instant;
 
 use anyhow::{Context as _, anyhow, ensure};
 use futures::{StreamExt as _, TryStreamExt as _};
-use onsale_tickets::kit::{OfflineBundle, Passage, Passed};
+use onsale_tickets::bundle::{OfflineBundle, Passage, Passed};
 use onsale_tickets::{Scanner, Verdict};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -151,7 +151,7 @@ fn scan_offline(
     let bundle = api.read(event, "gate/bundle")?;
     (report.kit_bytes, report.kit_s) = (bundle.len(), start.elapsed().as_secs_f64());
     let bundle: OfflineBundle = serde_json::from_slice(&bundle)?;
-    let (at_ms, mut scans) = (bundle.kit.made_at_ms, Vec::new());
+    let (at_ms, mut scans) = (bundle.contents.made_at_ms, Vec::new());
     let mut scanner = Scanner::new(bundle).context("the offline bundle is corrupt")?;
     let start = Instant::now();
     for (scan_id, code) in (0..).zip(codes) {

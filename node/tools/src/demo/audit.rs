@@ -27,7 +27,7 @@ pub struct Findings {
     pub applied_index: u64,
     pub digest: u64,
     /// Orders that exist on the replicas but were never confirmed to a buyer, because the response was lost.
-    pub untold_orders: u64,
+    pub unconfirmed_orders: u64,
     pub seats_sold: u64,
     /// Descriptions of the first few violations.
     pub faults: Vec<String>,
@@ -111,7 +111,7 @@ fn check_replica(
     }
     findings.seats_sold = findings.seats_sold.max(seats);
     let unconfirmed = (live.len() as u64).saturating_sub(confirmed.len() as u64);
-    findings.untold_orders = findings.untold_orders.max(unconfirmed);
+    findings.unconfirmed_orders = findings.unconfirmed_orders.max(unconfirmed);
 }
 
 /// Counts the buyers who have more tickets than a pass allows. Returns the maximum over all replicas.

@@ -316,7 +316,7 @@ impl Buyer {
             let mut stats = self.sale.record.stats();
             stats.pressed_twice += 1;
             // Count duplicate requests that got a different response.
-            stats.told_differently += u64::from(!is_same_page(&first, &second));
+            stats.inconsistent_responses += u64::from(!is_same_page(&first, &second));
         }
         let page = match first {
             Ok(payment) => payment.url,
@@ -328,7 +328,7 @@ impl Buyer {
             }
         };
         if let Err(error) = api::run_blocking(move || provider::pay_on_page(&page)).await {
-            self.sale.record.stats().last_trouble = Some(error.to_string());
+            self.sale.record.stats().last_error = Some(error.to_string());
         }
         self.await_payment(order, seats).await
     }
@@ -378,7 +378,7 @@ impl Buyer {
         };
         let mut stats = self.sale.record.stats();
         stats.given_up += 1;
-        stats.last_trouble = Some(message);
+        stats.last_error = Some(message);
         None
     }
 
@@ -394,7 +394,7 @@ impl Buyer {
         if let Err(error) = &answer {
             let mut stats = self.sale.record.stats();
             stats.given_up += 1;
-            stats.last_trouble = Some(error.to_string());
+            stats.last_error = Some(error.to_string());
         }
         answer
     }

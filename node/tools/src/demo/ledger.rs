@@ -42,11 +42,11 @@ pub struct Stats {
     /// Calls that were sent twice with the same idempotency key.
     pub pressed_twice: u64,
     /// Duplicate calls whose two responses differed.
-    pub told_differently: u64,
+    pub inconsistent_responses: u64,
     /// Calls that never got a response.
     pub given_up: u64,
     /// The most recent error message.
-    pub last_trouble: Option<String>,
+    pub last_error: Option<String>,
     /// Refusals by reason.
     pub refusals: std::collections::BTreeMap<u16, u64>,
     hold_us: Histogram<u64>,
@@ -77,9 +77,9 @@ impl BuyerRecord {
             no_shows: 0,
             latecomers: 0,
             pressed_twice: 0,
-            told_differently: 0,
+            inconsistent_responses: 0,
             given_up: 0,
-            last_trouble: None,
+            last_error: None,
             refusals: std::collections::BTreeMap::new(),
             hold_us: Histogram::new_with_bounds(1, HOLD_US_MAX, 3)?,
             last_acknowledged: None,

@@ -94,7 +94,8 @@ pub struct Summary {
     pub visitors: u64,
     pub admitted: u64,
     /// Despite its name, this counts the visitors who were admitted out of order.
-    pub admitted_in_sequence: u64,
+    #[serde(rename = "admitted_in_sequence")]
+    pub admitted_out_of_order: u64,
     pub passes_spent_twice: u64,
     pub join_lost: u64,
     pub paid_orders: u64,
@@ -146,7 +147,7 @@ impl Report {
         let after_sale = &summary.after_sale;
         let nonzero = |count: u64, text: &str| (count > 0).then(|| format!("{count} {text}"));
         let (sold, total) = (summary.seats_sold, summary.seats_total);
-        let overtakers = summary.admitted_in_sequence;
+        let overtakers = summary.admitted_out_of_order;
         let (mismatches, missed) = (after_sale.recon_mismatches, after_sale.recon_overlooked);
         let log_error = self.audit_log.as_ref().and_then(|it| it.as_ref().err());
         let failures = [
@@ -427,7 +428,7 @@ impl Report {
             if self.admissions.is_verified {
                 format!(
                     "{}, verified from the draw evidence",
-                    format_count(summary.admitted_in_sequence)
+                    format_count(summary.admitted_out_of_order)
                 )
             } else {
                 "THE DRAW EVIDENCE IS INVALID".to_owned()
@@ -446,12 +447,12 @@ impl Report {
                 },
             );
         }
-        if self.findings.untold_orders > 0 {
+        if self.findings.unconfirmed_orders > 0 {
             line(
                 "unacknowledged orders",
                 format!(
                     "{} (the buyers timed out before the response arrived)",
-                    self.findings.untold_orders
+                    self.findings.unconfirmed_orders
                 ),
             );
         }

@@ -387,7 +387,7 @@ impl Scenario {
     fn check_progress(&self, start: Instant) -> anyhow::Result<()> {
         let stats = self.sale.record.stats();
         let since_ack = stats.last_acknowledged().map(|last| last.elapsed());
-        check_stall(since_ack, start.elapsed(), stats.last_trouble.as_deref())
+        check_stall(since_ack, start.elapsed(), stats.last_error.as_deref())
     }
 
     fn report(
@@ -423,7 +423,7 @@ impl Scenario {
                 visitors: admissions.visitors,
                 admitted: admissions.admitted,
                 // Despite its name, this JSON key counts the visitors who were admitted out of order.
-                admitted_in_sequence: admissions.out_of_order,
+                admitted_out_of_order: admissions.out_of_order,
                 passes_spent_twice: admissions.passes_spent_twice,
                 join_lost: admissions.join_lost,
                 utilisation: round(admissions.admitted as f64 / (self.per_s * seconds).max(1.0)),
@@ -440,7 +440,7 @@ impl Scenario {
             leftover_orders: stats.latecomers,
             refusals: stats.refusals.clone(),
             duplicates: stats.pressed_twice,
-            inconsistent: stats.told_differently,
+            inconsistent: stats.inconsistent_responses,
             retries: total(|it| &it.retries),
             unknown: total(|it| &it.unknown),
             kills: kills.done(),

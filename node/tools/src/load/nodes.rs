@@ -23,7 +23,7 @@ pub struct Nodes<C> {
     nodes: Vec<C>,
     pub(super) adapter: Adapter,
     /// Counts retries and failovers.
-    pub trouble: Arc<RetryStats>,
+    pub retry_stats: Arc<RetryStats>,
 }
 
 impl<C: Clone> Nodes<C> {
@@ -39,7 +39,7 @@ impl<C: Clone> Nodes<C> {
         let new_client = |channel| client(InterceptedService::new(channel, key.clone()));
         Ok(Nodes {
             nodes: channels.into_iter().map(new_client).collect(),
-            trouble: Arc::clone(&adapter.stats),
+            retry_stats: Arc::clone(&adapter.stats),
             adapter,
         })
     }

@@ -98,8 +98,8 @@ pub struct NodeView {
     pub state: String,
     pub groups: u32,
     /// Whether the node has lost the data directory that the cluster knows it by.
-    #[serde(default)]
-    pub lost_folder: bool,
+    #[serde(default, rename = "lost_folder")]
+    pub has_lost_data_dir: bool,
 }
 
 /// A partner with one of its API keys.
@@ -480,7 +480,7 @@ impl Api {
         match self.call_raw(Method::Post, &format!("/v1/nodes/{node}/replace"), b"{}") {
             Err(error) => {
                 let nodes = self.nodes()?;
-                let is_replaced = |it: &NodeView| it.node_id == node && !it.lost_folder;
+                let is_replaced = |it: &NodeView| it.node_id == node && !it.has_lost_data_dir;
                 nodes.iter().any(is_replaced).then_some(()).ok_or(error)
             }
             Ok(_) => Ok(()),

@@ -34,7 +34,7 @@ fn stadium_has_aisles_tiers_and_special_seats() {
     assert_eq!(report.accessible, report.companion);
     assert!(report.restricted_view >= 50, "{report:?}");
     assert!(report.aisles >= 90, "{report:?}");
-    assert_eq!(report.rows_put_in_sequence, 0);
+    assert_eq!(report.reordered_rows, 0);
     assert_eq!(report.categories, 6);
     assert!(report.standing >= 1_000, "{report:?}");
     let balcony =

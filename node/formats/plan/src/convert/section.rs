@@ -117,7 +117,7 @@ impl SectionBuilder<'_, '_> {
         let is_explicit = explicit_order.is_some();
         let order = explicit_order.unwrap_or_else(|| adjacency::row_order(&points));
         if !order.is_sorted() {
-            self.report.rows_put_in_sequence += 1;
+            self.report.reordered_rows += 1;
         }
         let ordered: Vec<Point> = order.iter().map(|index| points[*index]).collect();
         let spacings = adjacency::spacings(&ordered);

@@ -84,7 +84,7 @@ fn seat_map_has_names_colours_and_outlines() {
 fn the_report_counts_and_warns() {
     let report = imported().report;
     assert_eq!((report.seats, report.standing, report.aisles), (5, 70, 1));
-    assert_eq!(report.rows_put_in_sequence, 1);
+    assert_eq!(report.reordered_rows, 1);
     assert_eq!((report.blocked, report.accessible), (1, 1));
     let warnings = report.warnings.join("\n");
     assert!(

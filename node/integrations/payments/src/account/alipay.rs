@@ -51,7 +51,7 @@ impl Account for Alipay {
         purchase: &Purchase,
         _fee: Option<i64>,
     ) -> Result<NextAction, Failure> {
-        let until_s = until_s.max(self.context.wire.now_s() + TTL_MIN_S);
+        let until_s = until_s.max(self.context.transport.now_s() + TTL_MIN_S);
         let mut content = json!({
             "out_trade_no": terms.short_id()?,
             "total_amount": format_hundredths(terms.amount),
@@ -62,14 +62,14 @@ impl Account for Alipay {
         });
         let method = if self.mobile_web && purchase.phone.is_some() {
             content["product_code"] = "QUICK_WAP_WAY".into();
-            content["quit_url"] = (self.context.back)(terms).into();
+            content["quit_url"] = (self.context.return_url)(terms).into();
             "alipay.trade.wap.pay"
         } else {
             "alipay.trade.page.pay"
         };
         let addresses = [
-            ("notify_url", self.context.news.clone()),
-            ("return_url", (self.context.back)(terms)),
+            ("notify_url", self.context.webhook_url.clone()),
+            ("return_url", (self.context.return_url)(terms)),
         ];
         let fields = self.sign(method, &content, addresses.into())?;
         let url = format!("{}?{}", self.api, query(fields));
@@ -77,7 +77,7 @@ impl Account for Alipay {
     }
 
     fn test(&self) -> Result<(), Failure> {
-        require(&self.probe(&self.context.news)?)
+        require(&self.probe(&self.context.webhook_url)?)
     }
 
     fn probe(&self, webhook_url: &str) -> Result<Vec<Probe>, Failure> {
@@ -221,7 +221,7 @@ impl Account for Alipay {
             .as_str()
             .ok_or_else(|| missing("bill_download_url"))?;
         let request = Request::get(url.to_owned()).for_file();
-        let response = self.context.wire.send(&request)?;
+        let response = self.context.transport.send(&request)?;
         if !response.is_success() {
             return Err(response.failure(""));
         }
@@ -242,7 +242,7 @@ impl Alipay {
             ("sign_type", "RSA2".to_owned()),
             (
                 "timestamp",
-                format_beijing_time(self.context.wire.now_s(), TIME_FORMAT),
+                format_beijing_time(self.context.transport.now_s(), TIME_FORMAT),
             ),
             ("version", "1.0".to_owned()),
             ("biz_content", content.to_string()),
@@ -261,7 +261,7 @@ impl Alipay {
         // The gateway reads the charset from the URL.
         let body = query(fields.remove_entry("biz_content"));
         let request = Request::form(format!("{}?{}", self.api, query(fields)), body);
-        let response = self.context.wire.send(&request)?;
+        let response = self.context.transport.send(&request)?;
         if !response.is_success() {
             return Err(response.failure("").inconclusive());
         }

@@ -77,13 +77,13 @@ impl std::fmt::Debug for Secret {
 
 /// The transport, title and URLs that the node supplies to an account.
 pub struct AccountContext {
-    pub wire: Box<dyn Transport>,
+    pub transport: Box<dyn Transport>,
     /// The name of the goods on the provider's page.
     pub title: String,
     /// The URL to which the provider sends webhooks.
-    pub news: String,
+    pub webhook_url: String,
     /// Builds the URL to which the provider redirects the buyer afterwards.
-    pub back: Box<dyn Fn(&PaymentTerms) -> String + Send + Sync>,
+    pub return_url: Box<dyn Fn(&PaymentTerms) -> String + Send + Sync>,
 }
 
 impl AccountConfig {

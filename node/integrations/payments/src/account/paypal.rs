@@ -79,7 +79,7 @@ impl Account for Paypal {
     }
 
     fn test(&self) -> Result<(), Failure> {
-        require(&self.probe(&self.context.news)?)
+        require(&self.probe(&self.context.webhook_url)?)
     }
 
     fn probe(&self, webhook_url: &str) -> Result<Vec<Probe>, Failure> {
@@ -174,7 +174,7 @@ impl Account for Paypal {
 impl Paypal {
     /// Returns whether the order's request ID may have expired and its order ID is not cached.
     fn is_untraceable(&self, terms: &PaymentTerms) -> bool {
-        self.context.wire.now_s() > terms.started_s + KEY_TTL_S
+        self.context.transport.now_s() > terms.started_s + KEY_TTL_S
             && self.orders.ids.get(terms.id).is_none()
     }
 
@@ -210,7 +210,7 @@ impl Paypal {
         let send = || {
             let bearer = format!("Bearer {}", self.token()?);
             self.context
-                .wire
+                .transport
                 .send(&request().header("authorization", bearer))
         };
         let response = send()?;
@@ -223,7 +223,7 @@ impl Paypal {
     }
 
     fn token(&self) -> Result<String, Failure> {
-        let now_s = self.context.wire.now_s();
+        let now_s = self.context.transport.now_s();
         let (cached, until_s) = lock(&self.token).clone();
         if now_s < until_s {
             return Ok(cached);
@@ -232,7 +232,7 @@ impl Paypal {
         let url = format!("{}/v1/oauth2/token", self.api);
         let request = Request::form(url, "grant_type=client_credentials".into())
             .header("authorization", format!("Basic {basic}"));
-        let grant = parse(self.context.wire.send(&request)?).map_err(Failure::inconclusive)?;
+        let grant = parse(self.context.transport.send(&request)?).map_err(Failure::inconclusive)?;
         let token = grant["access_token"]
             .as_str()
             .ok_or_else(|| missing("the token"))?;

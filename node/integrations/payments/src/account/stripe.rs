@@ -73,7 +73,7 @@ impl Account for Stripe {
     }
 
     fn test(&self) -> Result<(), Failure> {
-        require(&self.probe(&self.context.news)?)
+        require(&self.probe(&self.context.webhook_url)?)
     }
 
     fn probe(&self, webhook_url: &str) -> Result<Vec<Probe>, Failure> {
@@ -169,7 +169,7 @@ impl Account for Stripe {
     /// Verifies and interprets a webhook. `WebhookEvent::Stands` carries the current status of a payment.
     fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
         let header = webhook.header("stripe-signature");
-        let now_s = self.context.wire.now_s();
+        let now_s = self.context.transport.now_s();
         signature::stripe::check(&self.webhook_secret.0, header, &webhook.body, now_s)?;
         let event = webhook.json();
         // A platform's endpoint gets the events of all its connected accounts under one secret.
@@ -236,7 +236,7 @@ impl Stripe {
         let request = request
             .header("authorization", format!("Bearer {}", self.secret_key.0))
             .header("stripe-version", VERSION);
-        self.context.wire.send(&request)
+        self.context.transport.send(&request)
     }
 
     fn get(&self, path: &str) -> Result<Value, Failure> {
@@ -262,7 +262,7 @@ impl Stripe {
     }
 
     fn is_key_expired(&self, terms: &PaymentTerms) -> bool {
-        self.context.wire.now_s() > terms.started_s + KEY_TTL_S
+        self.context.transport.now_s() > terms.started_s + KEY_TTL_S
     }
 
     /// Falls back on idempotent creation if the lookup found no session or was refused. The inner error is Stripe's

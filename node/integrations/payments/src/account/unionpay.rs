@@ -63,15 +63,15 @@ impl Account for Unionpay {
             ("txnAmt", &terms.amount.to_string()),
             ("currencyCode", YUAN),
             ("payTimeout", &format_beijing_time(until_s, TIME_FORMAT)),
-            ("frontUrl", &(self.context.back)(terms)),
-            ("backUrl", &self.context.news),
+            ("frontUrl", &(self.context.return_url)(terms)),
+            ("backUrl", &self.context.webhook_url),
         ])?;
         let url = format!("{}/gateway/api/frontTransReq.do", self.api);
         Ok(NextAction::Form(url, fields.into_iter().collect()))
     }
 
     fn test(&self) -> Result<(), Failure> {
-        require(&self.probe(&self.context.news)?)
+        require(&self.probe(&self.context.webhook_url)?)
     }
 
     fn probe(&self, webhook_url: &str) -> Result<Vec<Probe>, Failure> {
@@ -109,7 +109,7 @@ impl Account for Unionpay {
                 None => self.send_refund(refund, refund.numbered_s),
             };
         }
-        let hour_s = self.context.wire.now_s() / HOUR_S * HOUR_S;
+        let hour_s = self.context.transport.now_s() / HOUR_S * HOUR_S;
         // Maps a range of "hours ago" to the transaction times that earlier attempts would have used. It stops one hour
         // before the hour in which the payment started.
         let hours = |range: RangeInclusive<u64>| {
@@ -132,7 +132,7 @@ impl Account for Unionpay {
     fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
         let reply: Fields =
             serde_urlencoded::from_bytes(&webhook.body).map_err(|_| VerifyError::Unreadable)?;
-        unionpay::check(&self.issuer, &reply, self.context.wire.now_s())?;
+        unionpay::check(&self.issuer, &reply, self.context.transport.now_s())?;
         // UnionPay signs for all merchants with one key, and any of them could use our webhook URL.
         if field(&reply, "merId") != self.merchant_id {
             return Err(VerifyError::Wrong.into());
@@ -169,7 +169,7 @@ impl Account for Unionpay {
                 ("settleDate", &day.strftime("%m%d").to_string()),
                 (
                     "txnTime",
-                    &format_beijing_time(self.context.wire.now_s(), TIME_FORMAT),
+                    &format_beijing_time(self.context.transport.now_s(), TIME_FORMAT),
                 ),
                 ("fileType", "00"),
             ],
@@ -218,12 +218,12 @@ impl Unionpay {
     }
 
     fn call(&self, request: &Request) -> Result<Fields, Failure> {
-        let response = self.context.wire.send(request)?;
+        let response = self.context.transport.send(request)?;
         if !response.is_success() {
             return Err(response.failure("").inconclusive());
         }
         let reply = parse_fields(&String::from_utf8_lossy(&response.message.body));
-        unionpay::check(&self.issuer, &reply, self.context.wire.now_s())?;
+        unionpay::check(&self.issuer, &reply, self.context.transport.now_s())?;
         Ok(reply)
     }
 
@@ -258,7 +258,7 @@ impl Unionpay {
                 ("txnTime", &format_beijing_time(at_s, TIME_FORMAT)),
                 ("origQryId", &refund.charge),
                 ("txnAmt", &refund.amount.to_string()),
-                ("backUrl", &self.context.news),
+                ("backUrl", &self.context.webhook_url),
                 // The webhook echoes this field.
                 (
                     "reqReserved",

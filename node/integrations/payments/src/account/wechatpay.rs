@@ -62,7 +62,7 @@ impl Account for Wechatpay {
                 Ok(order) => {
                     let page = order["h5_url"].as_str().ok_or_else(|| missing("h5_url"))?;
                     let separator = if page.contains('?') { '&' } else { '?' };
-                    let return_url = query([("redirect_url", (self.context.back)(terms))]);
+                    let return_url = query([("redirect_url", (self.context.return_url)(terms))]);
                     let url = format!("{page}{separator}{return_url}");
                     return Ok(NextAction::Address(url));
                 }
@@ -98,7 +98,7 @@ impl Account for Wechatpay {
     }
 
     fn test(&self) -> Result<(), Failure> {
-        require(&probe::run(self, &self.context.news)?)
+        require(&probe::run(self, &self.context.webhook_url)?)
     }
 
     fn probe(&self, webhook_url: &str) -> Result<Vec<Probe>, Failure> {
@@ -151,7 +151,7 @@ impl Account for Wechatpay {
             let body = json!({
                 "transaction_id": refund.charge,
                 "out_refund_no": number,
-                "notify_url": self.context.news,
+                "notify_url": self.context.webhook_url,
                 "amount": { "refund": refund.amount, "total": terms.amount, "currency": terms.currency },
             });
             response = self.post(REFUNDS, &body)?;
@@ -243,7 +243,7 @@ impl Wechatpay {
             "description": purchase.summary(&self.context.title, DESCRIPTION_BYTES_MAX),
             "out_trade_no": terms.short_id()?,
             "time_expire": format_beijing_time(until_s, "%Y-%m-%dT%H:%M:%S+08:00"),
-            "notify_url": self.context.news,
+            "notify_url": self.context.webhook_url,
             "amount": { "total": terms.amount, "currency": terms.currency },
         }))
     }
@@ -279,7 +279,7 @@ impl Wechatpay {
     fn send(&self, request: Request) -> Result<Response, Failure> {
         let random =
             generate::<[u8; 16]>(&SystemRandom::new()).map_err(|_| missing("randomness"))?;
-        let (nonce, now_s) = (hex::encode(random.expose()), self.context.wire.now_s());
+        let (nonce, now_s) = (hex::encode(random.expose()), self.context.transport.now_s());
         let (method, path) = (request.method, &request.url[self.api.len()..]);
         let head = format!("{method}\n{path}\n{now_s}\n{nonce}\n");
         let signature = self
@@ -297,7 +297,7 @@ impl Wechatpay {
         if let Some(key) = self.keys.keys().find(|key| key.starts_with("PUB_KEY_ID_")) {
             request = request.header("wechatpay-serial", key);
         }
-        self.context.wire.send(&request)
+        self.context.transport.send(&request)
     }
 
     fn parse(&self, response: Response) -> Result<Value, Failure> {
@@ -316,7 +316,7 @@ impl Wechatpay {
             nonce: message.header("wechatpay-nonce"),
             signature: message.header("wechatpay-signature"),
         };
-        wechatpay::check(key, headers, &message.body, self.context.wire.now_s())
+        wechatpay::check(key, headers, &message.body, self.context.transport.now_s())
     }
 }
 

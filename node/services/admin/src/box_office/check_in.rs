@@ -21,7 +21,7 @@ use onsale_domain::vault::{DisclosureKind, Envelope, Purpose, Tag, Tags};
 use onsale_domain::{Sale, Ticket, TicketNumber};
 use onsale_engine::seat_names::ticket_seat_name;
 use onsale_proto::channel::v1::SeatMap;
-use onsale_tickets::kit::{Kit, Listed, OfflineBundle, Passage, Passed, Way, season_code_hash};
+use onsale_tickets::bundle::{Kit, Listed, OfflineBundle, Passage, Passed, Way, season_code_hash};
 use onsale_tickets::{Claim, CodeKeys, EventKey, NAME_MATCHES_MAX, TicketId, Verdict};
 
 use crate::Admin;
@@ -333,7 +333,7 @@ impl Admin {
     }
 
     pub async fn offline_bundle(&self, event_id: u64, key: IdempotencyKey) -> Answer<Kit> {
-        Ok(self.scanner_bundle(event_id, key).await?.kit)
+        Ok(self.scanner_bundle(event_id, key).await?.contents)
     }
 
     pub async fn scanner_bundle(
@@ -345,10 +345,10 @@ impl Admin {
         let mut number_generations = std::collections::BTreeMap::new();
         let replica = self.fresh_replica(event_id).await?;
         let venue = self.venue(&replica, key).await?;
-        let mut kit = self.empty_offline_bundle(&replica, &venue).await?;
+        let mut bundle = self.empty_offline_bundle(&replica, &venue).await?;
         let decryptor = self.decryptor(event_id);
-        for first in (0..kit.orders).step_by(PAGE_SIZE as usize) {
-            let numbers = first..kit.orders.min(first + PAGE_SIZE);
+        for first in (0..bundle.orders).step_by(PAGE_SIZE as usize) {
+            let numbers = first..bundle.orders.min(first + PAGE_SIZE);
             let map = Arc::clone(&venue.map);
             let page = self.read(&replica, move |sale, _| {
                 let tickets =
@@ -370,15 +370,19 @@ impl Admin {
                 season_codes.extend(code.map(|code| (code, listed.id.clone())));
                 let holder = decryptor.decrypt(holder.as_ref());
                 let holder = holder.map_err(Problem::rejected)?.name;
-                kit.tickets.push(Listed { holder, ..listed });
+                bundle.tickets.push(Listed { holder, ..listed });
             }
         }
-        if kit.tickets.iter().any(|listed| !listed.holder.is_empty()) {
+        if bundle
+            .tickets
+            .iter()
+            .any(|listed| !listed.holder.is_empty())
+        {
             self.audit_read(event_id, DisclosureKind::Bundle).await?;
         }
-        kit.made_at_ms = self.now_ms();
+        bundle.made_at_ms = self.now_ms();
         Ok(OfflineBundle {
-            kit,
+            contents: bundle,
             season_codes,
             number_generations,
         })

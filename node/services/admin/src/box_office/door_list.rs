@@ -18,7 +18,7 @@ use onsale_domain::{Sale, Ticket, TicketNumber};
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::seat_names::ticket_seat_name;
 use onsale_proto::channel::v1::SeatMap;
-use onsale_tickets::kit::{Kit, Listed};
+use onsale_tickets::bundle::{Kit, Listed};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -307,7 +307,7 @@ impl RawOrder {
         let tickets = valid.into_iter().map(|ticket| RawTicket {
             listed: Listed::of(sale, &ticket),
             answers: EncryptedForDoor::of(sale, &ticket),
-            season_code: onsale_tickets::kit::season_code_hash(sale, &ticket),
+            season_code: onsale_tickets::bundle::season_code_hash(sale, &ticket),
             number_generation: sale.number_generation(ticket.number),
             holder: sale.holder(ticket.number).cloned(),
             is_transferred: sale

@@ -20,7 +20,7 @@ use onsale_domain::{Sale, Ticket, TicketNumber};
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::Router as _;
 use onsale_engine::seat_names::ticket_seat_name;
-use onsale_tickets::kit::Listed;
+use onsale_tickets::bundle::Listed;
 use onsale_tickets::{EventKey, NAME_MATCHES_MAX, TicketId, Verdict};
 use onsale_units::text::{self, Search, person};
 

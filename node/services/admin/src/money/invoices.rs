@@ -291,10 +291,10 @@ fn table(
 ) -> Result<Table, Problem> {
     sort_series::<Record>(&mut records, |it| it.document.number.as_str());
     let texts = "number kind refers_to customer address vat_number seller seller_vat_number event order_id invoice_id currency tax_percent";
-    let mut columns = vec![Column::new("issued_at", Kind::Moment)];
+    let mut columns = vec![Column::new("issued_at", Kind::Timestamp)];
     columns.extend(texts.split(' ').map(|name| Column::new(name, Kind::Text)));
     columns.extend(["net", "tax", "total"].map(|name| Column::summed(name, Kind::Money)));
-    columns.push(Column::new("service_at", Kind::Moment));
+    columns.push(Column::new("service_at", Kind::Timestamp));
     let mut rows = Vec::new();
     for Record {
         document,
@@ -307,7 +307,7 @@ fn table(
             .map_err(Problem::rejected)?;
         let (heading, mut rates) = (&document.heading, document.amounts.by_rate());
         let zone = Zone::find(&heading.time_zone).unwrap_or_default();
-        let time = |at_ms: u64| Cell::Moment(zone.local(at_ms as i64));
+        let time = |at_ms: u64| Cell::Timestamp(zone.local(at_ms as i64));
         // A document without lines must not leave a gap in the numbers.
         if rates.is_empty() {
             rates.insert(0, Default::default());

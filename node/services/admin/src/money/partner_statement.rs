@@ -18,7 +18,7 @@ const TIMEOUT: Duration = Duration::from_secs(120);
 
 const COLUMNS: &[Column] = &[
     Column::new("event", Kind::Text),
-    Column::new("starts_at", Kind::Moment),
+    Column::new("starts_at", Kind::Timestamp),
     Column::new("currency", Kind::Text),
     Column::summed("gross", Kind::Money),
     Column::summed("refunds", Kind::Money),
@@ -99,7 +99,7 @@ impl Admin {
             onsale_prices::Currency::from_code(&sums.currency).map_or(0, |it| it.exponent as u8);
         let start = match line.starts_at_ms {
             0 => Cell::Empty,
-            at_ms => Cell::Moment(zone.local(at_ms)),
+            at_ms => Cell::Timestamp(zone.local(at_ms)),
         };
         let amounts = [
             sums.gross,

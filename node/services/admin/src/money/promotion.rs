@@ -9,7 +9,7 @@ use onsale_domain::after_sale::GroupStage;
 use onsale_domain::ids::{OrderId, PartnerId, SaleId};
 use onsale_domain::order::OrderState;
 use onsale_domain::organiser::visits::{GetVisits, Visits};
-use onsale_reports::Kind::{Count, Moment, Text};
+use onsale_reports::Kind::{Count, Text, Timestamp};
 use onsale_reports::tallies::{Funnel, Tally as _};
 use onsale_reports::{Cell, Column, Table};
 
@@ -25,7 +25,7 @@ static GROUP_COLUMNS: [Column; 9] = [
     Column::new("outcome", Text),
     Column::new("buyers", Count),
     Column::new("buyers_needed", Count),
-    Column::new("deadline", Moment),
+    Column::new("deadline", Timestamp),
     Column::new("number", Text),
     Column::new("state", Text),
     Column::new("order_id", Text),

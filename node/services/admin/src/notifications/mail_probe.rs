@@ -10,7 +10,7 @@ use super::staff_email::StaffEmail;
 use crate::Admin;
 
 #[derive(Debug)]
-pub(crate) struct MailFault {
+pub(crate) struct MailError {
     pub cause: String,
     pub remedy: String,
     /// The test has no result, for example because the server did not confirm the email in time.
@@ -25,11 +25,11 @@ impl Admin {
         to: &str,
         language: &str,
         rehearsed_event: &str,
-    ) -> Result<(), MailFault> {
+    ) -> Result<(), MailError> {
         let adapter = self
             .dispatcher()
             .staff_adapter(organiser, false)
-            .map_err(|cause| MailFault {
+            .map_err(|cause| MailError {
                 cause,
                 remedy: message!("smtp.remedy.settings").into(),
                 is_unproven: false,
@@ -37,7 +37,7 @@ impl Admin {
         let result = self
             .send_test_email(adapter, organiser, to, language, Some(rehearsed_event))
             .await;
-        result.map_err(|problem| MailFault {
+        result.map_err(|problem| MailError {
             cause: problem.detail,
             remedy: message!("smtp.remedy.later").into(),
             is_unproven: true,
@@ -45,9 +45,9 @@ impl Admin {
     }
 
     /// Fails if an organiser has a mail server, but no server may carry its buyers' sign-in links.
-    pub(crate) fn buyer_sign_in(&self, organiser: &str) -> Result<(), MailFault> {
+    pub(crate) fn buyer_sign_in(&self, organiser: &str) -> Result<(), MailError> {
         match self.map().mail_servers.get(organiser) {
-            Some(server) if self.dispatcher().blocks_sign_in(server) => Err(MailFault {
+            Some(server) if self.dispatcher().blocks_sign_in(server) => Err(MailError {
                 cause: message!("smtp.sign_in").into(),
                 remedy: message!("smtp.remedy.sign_in").into(),
                 is_unproven: false,
@@ -64,7 +64,7 @@ impl Admin {
         to: &str,
         language: &str,
         rehearsed_event: Option<&str>,
-    ) -> Result<Result<(), MailFault>, Problem> {
+    ) -> Result<Result<(), MailError>, Problem> {
         let email = StaffEmail {
             organiser: organiser.into(),
             to: to.into(),
@@ -80,18 +80,18 @@ impl Admin {
         Ok(self
             .attempt_email(adapter, email)
             .await?
-            .map_err(MailFault::from))
+            .map_err(MailError::from))
     }
 }
 
-impl From<DeliveryError> for MailFault {
-    fn from(error: DeliveryError) -> MailFault {
+impl From<DeliveryError> for MailError {
+    fn from(error: DeliveryError) -> MailError {
         let remedy = match (error.smtp_failure(), &error) {
             (Some(failure), _) => remedy(failure),
             (None, DeliveryError::Later { .. }) => message!("smtp.remedy.destination"),
             (None, _) => message!("smtp.remedy.later"),
         };
-        MailFault {
+        MailError {
             cause: error.reason(),
             remedy: remedy.into(),
             is_unproven: error.is_unconfirmed(),
@@ -99,8 +99,8 @@ impl From<DeliveryError> for MailFault {
     }
 }
 
-impl From<MailFault> for Problem {
-    fn from(fault: MailFault) -> Problem {
+impl From<MailError> for Problem {
+    fn from(fault: MailError) -> Problem {
         let detail = message!(
             "smtp.failed",
             fault.cause.trim_end_matches('.'),
@@ -176,7 +176,7 @@ mod tests {
             ),
             (SmtpFailure::timeout(Message), "inbox"),
         ] {
-            let fault = MailFault::from(DeliveryError::Refused(Cause::Smtp(failure)));
+            let fault = MailError::from(DeliveryError::Refused(Cause::Smtp(failure)));
             assert!(fault.remedy.contains(advice), "{fault:?}");
             assert_eq!(fault.is_unproven, advice == "inbox");
         }

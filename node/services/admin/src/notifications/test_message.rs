@@ -9,7 +9,7 @@ use onsale_api::responses::TestMessageSent;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_post::{DestinationConfig, Notice, NoticeKind, Notification, PayloadKind, SmsService};
 
-use super::mail_probe::MailFault;
+use super::mail_probe::MailError;
 use super::staff_email::StaffEmail;
 use crate::Admin;
 use crate::refusals::internal;
@@ -50,7 +50,7 @@ impl Admin {
             let _permit = permit;
             StaffEmail::deliver(&*adapter, &message)
         });
-        let Err(MailFault { cause, remedy, .. }) = sending.await?.map_err(MailFault::from) else {
+        let Err(MailError { cause, remedy, .. }) = sending.await?.map_err(MailError::from) else {
             return Ok(TestMessageSent {
                 destination,
                 node_id,

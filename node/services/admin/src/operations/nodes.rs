@@ -82,7 +82,7 @@ impl Admin {
             groups: map.replicated_groups(node.id).count() as u32,
             leads: leaders.iter().filter(|it| **it == Some(node.id)).count() as u32,
             answering: node.id == cluster.node_id(),
-            lost_folder: replaceable.contains(&node.id),
+            has_lost_data_dir: replaceable.contains(&node.id),
             knows_log_level: levels.known.get(&node.id).copied().flatten(),
         });
         let exposed = cluster.groups_by_critical_zone().into_iter();

@@ -48,7 +48,7 @@ impl Admin {
             return Err(Problem::new(Reason::UnknownPartner, "there is no such partner").into());
         }
         let mut result = Reinstated::default();
-        if lost.told == Acknowledged::Released {
+        if lost.acknowledged == Acknowledged::Released {
             result.changed = self.release_lost(event_id, key, &lost).await?;
             return Ok(result);
         }
@@ -60,12 +60,12 @@ impl Admin {
         }
         let blocks = self.usable_blocks(event_id, &lost).await?;
         // Recreate a missing order. Then either restore its tickets or repeat its cancellation.
-        if existing.is_none() && lost.told != Acknowledged::Cancelled {
+        if existing.is_none() && lost.acknowledged != Acknowledged::Cancelled {
             self.check_number(event_id, &lost).await?;
             self.sell_lost(event_id, key, &lost, &blocks).await?;
             result.changed = true;
         }
-        if lost.told == Acknowledged::Confirmed {
+        if lost.acknowledged == Acknowledged::Confirmed {
             self.unblock_unused(event_id, key, order).await?;
             let tickets = self.query(event_id, move |sale, _| sale.tickets(order));
             let tickets = tickets.await?.unwrap_or_default();

@@ -5,7 +5,7 @@
 
 use onsale_domain::after_sale::TEXT_MAX;
 use onsale_domain::ids::IdempotencyKey;
-use onsale_tickets::kit::Passed;
+use onsale_tickets::bundle::Passed;
 use onsale_tickets::{Claim, CodeError, TicketId, Verdict};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

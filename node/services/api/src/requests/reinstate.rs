@@ -14,7 +14,8 @@ use crate::problem::Problem;
 #[serde(deny_unknown_fields)]
 pub struct Reinstate {
     // The operation that was acknowledged to the partner.
-    pub told: Acknowledged,
+    #[serde(rename = "told")]
+    pub acknowledged: Acknowledged,
     pub partner_id: u32,
     pub channel: u16,
     pub hold_id: String,
@@ -116,7 +117,7 @@ pub struct ReinstatedPrice {
 #[derive(Clone, Debug)]
 pub struct LostOperation {
     /// The operation that was acknowledged to the partner.
-    pub told: Acknowledged,
+    pub acknowledged: Acknowledged,
     pub seller: (PartnerId, ChannelId),
     pub hold: HoldId,
     pub order: OrderId,
@@ -137,7 +138,7 @@ pub struct LostOperation {
 impl Reinstate {
     pub fn checked(self) -> Result<LostOperation, Problem> {
         let invalid = |detail: &str| Problem::bad_request(detail);
-        let order = match (&self.order_id, self.told) {
+        let order = match (&self.order_id, self.acknowledged) {
             (_, Acknowledged::Shrunk | Acknowledged::Given) => {
                 return Err(invalid(
                     "told: only the partner can repeat this kind of request",
@@ -147,7 +148,7 @@ impl Reinstate {
             (None, Acknowledged::Released) => 0,
             (None, _) => return Err(invalid("order_id: is required")),
         };
-        if self.only_keep_seats && self.told != Acknowledged::Confirmed {
+        if self.only_keep_seats && self.acknowledged != Acknowledged::Confirmed {
             return Err(invalid(
                 "only_keep_seats: only a confirmed order has seats to keep",
             ));
@@ -157,7 +158,7 @@ impl Reinstate {
             run.count > 0 && run.first.checked_add(run.count.into()).is_some()
         };
         // Only `Confirmed` and `ConfirmedAndCancelled` create an order.
-        let needs_seats = self.told >= Acknowledged::Confirmed;
+        let needs_seats = self.acknowledged >= Acknowledged::Confirmed;
         if needs_seats && !((1..=TICKETS_MAX).contains(&tickets) && self.seats.iter().all(is_valid))
         {
             return Err(invalid("seats: must list 1 to 1000 seats"));
@@ -178,7 +179,7 @@ impl Reinstate {
         // amount.
         let price = price.filter(|price| !price.may_differ || provider.is_some());
         Ok(LostOperation {
-            told: self.told,
+            acknowledged: self.acknowledged,
             only_keeps_seats: self.only_keep_seats,
             keeps_codes: self.keep_codes,
             seller: (PartnerId(self.partner_id), ChannelId(self.channel)),

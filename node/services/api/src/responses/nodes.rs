@@ -47,8 +47,8 @@ pub struct NodeView {
     /// Whether this is the node that responded.
     pub answering: bool,
     /// Whether the node's data directory differs from the registered one, which is lost or not mounted.
-    #[serde(default)]
-    pub lost_folder: bool,
+    #[serde(default, rename = "lost_folder")]
+    pub has_lost_data_dir: bool,
     /// The highest log level that the node's version supports. Absent if it has not reported recently.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub knows_log_level: Option<u32>,

@@ -124,7 +124,7 @@ impl LiveAccount {
 
     pub(super) fn account(&self) -> Result<Arc<dyn Account>, String> {
         let open = || {
-            let wire = Https::new(
+            let transport = Https::new(
                 self.config.destination()?,
                 self.config.timeout(),
                 STEPS_MAX.iter().sum(),
@@ -132,11 +132,11 @@ impl LiveAccount {
             );
             let (base, secret) = (self.base(), self.config.secret.clone());
             self.config.open_account(AccountContext {
-                wire: Box::new(wire.map_err(|error| error.to_string())?),
+                transport: Box::new(transport.map_err(|error| error.to_string())?),
                 title: self.title().to_owned(),
                 // The webhook URL, and the URL to which buyers return.
-                news: format!("{base}/news"),
-                back: Box::new(move |terms| return_url(&base, &secret, terms)),
+                webhook_url: format!("{base}/news"),
+                return_url: Box::new(move |terms| return_url(&base, &secret, terms)),
             })
         };
         self.account.get_or_init(open).clone()

@@ -11,7 +11,7 @@ pub const LOG_TARGET: &str = "onsale::trace";
 pub struct LogSink;
 
 impl Sink for LogSink {
-    fn tell(&self, part: TracePart, metrics: &TraceMetrics) {
+    fn export(&self, part: TracePart, metrics: &TraceMetrics) {
         metrics.observe_exported(part.spans.len());
         let Some(root) = part.spans.first() else {
             return;

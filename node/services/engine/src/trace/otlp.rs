@@ -56,7 +56,7 @@ impl Collector {
 }
 
 impl Sink for Collector {
-    fn tell(&self, part: TracePart, metrics: &TraceMetrics) {
+    fn export(&self, part: TracePart, metrics: &TraceMetrics) {
         let spans = part.spans.len();
         if self.queue.try_send(Queued::Part(part)).is_err() {
             metrics.observe_dropped(spans);

@@ -155,7 +155,7 @@ impl SaleSpan<'_> {
 /// A destination for spans.
 pub trait Sink: Send + Sync + 'static {
     /// Exports the spans of a finished call. It must not block.
-    fn tell(&self, part: TracePart, metrics: &TraceMetrics);
+    fn export(&self, part: TracePart, metrics: &TraceMetrics);
 
     /// Resolves once all earlier spans have been delivered or dropped.
     fn flush(&self) -> BoxFuture<'_, ()> {

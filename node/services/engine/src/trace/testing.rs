@@ -21,7 +21,7 @@ impl WallClock for FixedClock {
 pub struct Recorder(Mutex<Vec<TracePart>>);
 
 impl Sink for Recorder {
-    fn tell(&self, part: TracePart, metrics: &TraceMetrics) {
+    fn export(&self, part: TracePart, metrics: &TraceMetrics) {
         metrics.observe_exported(part.spans.len());
         self.0.lock().unwrap().push(part);
     }

@@ -268,8 +268,8 @@ impl Tracer {
 
     pub(super) fn export(&self, part: TracePart) {
         match self.inner.sink.get() {
-            Some(sink) => sink.tell(part, &self.inner.metrics),
-            None => LogSink.tell(part, &self.inner.metrics),
+            Some(sink) => sink.export(part, &self.inner.metrics),
+            None => LogSink.export(part, &self.inner.metrics),
         }
     }
 }

@@ -7,7 +7,7 @@ use onsale_domain::ids::PartnerId;
 use onsale_engine::recommend::Pseudonym;
 
 use super::{MINUTE_MS, ORDERS, TICKETS, Tally};
-use crate::Kind::{Count, Moment, Share, Text};
+use crate::Kind::{Count, Share, Text, Timestamp};
 use crate::{Cell, Column, EventFacts, OrderFacts, Row};
 
 /// The waiting room's stages count visitors, and the later stages count orders.
@@ -78,7 +78,7 @@ impl Tally for Entries {
     fn columns(&self) -> &'static [Column] {
         const {
             &[
-                Column::new("from", Moment),
+                Column::new("from", Timestamp),
                 Column::new("gate", Text),
                 Column::summed("entries", Count),
                 Column::summed("entries_again", Count),

@@ -40,7 +40,7 @@ pub fn run(alipay: &Alipay, webhook_url: &str) -> Result<Vec<Probe>, Failure> {
         ("create refunds", call("alipay.trade.refund", &trade)),
     ];
     let day = format_beijing_time(
-        alipay.context.wire.now_s().saturating_sub(2 * DAY_S),
+        alipay.context.transport.now_s().saturating_sub(2 * DAY_S),
         "%Y-%m-%d",
     );
     let bill = call(

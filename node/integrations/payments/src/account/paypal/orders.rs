@@ -44,7 +44,7 @@ impl Paypal {
 
     /// Creates an order that nobody is asked to pay, and returns its payee's merchant ID, which may be empty.
     pub(super) fn look_up_payee(&self) -> Result<String, Failure> {
-        let terms = trial_payment(self.context.wire.now_s(), "USD");
+        let terms = trial_payment(self.context.transport.now_s(), "USD");
         let order_id = self.create(&terms, &Purchase::default())?;
         let order = self.get(&format!("{PATH}/{order_id}"))?;
         self.note_mode(&order);
@@ -63,7 +63,7 @@ impl Paypal {
     }
 
     fn create(&self, terms: &PaymentTerms, purchase: &Purchase) -> Result<String, Failure> {
-        let return_url = (self.context.back)(terms);
+        let return_url = (self.context.return_url)(terms);
         let mut wallet = json!({ "experience_context": {
             "return_url": return_url,
             "cancel_url": return_url,

@@ -30,7 +30,7 @@ pub fn run(paypal: &Paypal, webhook_url: &str) -> Result<Vec<Probe>, Failure> {
         ("create orders", merchant.clone().map(drop)),
         ("read captures", read(&capture)),
     ];
-    let now_s = paypal.context.wire.now_s();
+    let now_s = paypal.context.transport.now_s();
     let body = json!({ "amount": to_paypal(1, "USD")? });
     let created = paypal.post(
         &format!("{capture}/refund"),

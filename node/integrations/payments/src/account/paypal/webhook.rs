@@ -56,7 +56,7 @@ fn certificate(paypal: &Paypal, url: &str) -> Result<String, Failure> {
         return Ok(cached.clone());
     }
     let url = format!("{}/v1/notifications/certs/{name}", paypal.api);
-    let response = paypal.context.wire.send(&Request::get(url))?;
+    let response = paypal.context.transport.send(&Request::get(url))?;
     match response.status {
         200 => {}
         400 | 404 => return Err(VerifyError::Key.into()),

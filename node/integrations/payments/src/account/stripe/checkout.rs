@@ -20,7 +20,7 @@ pub fn fields(
     purchase: &Purchase,
     fee: i64,
 ) -> Result<Fields, Failure> {
-    let (payment, return_url) = (terms.id.to_string(), (stripe.context.back)(terms));
+    let (payment, return_url) = (terms.id.to_string(), (stripe.context.return_url)(terms));
     let amount = chargeable(terms.amount, &terms.currency)?.to_string();
     let currency = terms.currency.to_ascii_lowercase();
     let name = purchase.summary(&stripe.context.title, NAME_BYTES_MAX);

@@ -119,7 +119,7 @@ impl Stripe {
             };
             // The scan pages backwards in time to `stop_s`. When it ends, the cache is complete from `from_s` to
             // `until_s`, which is at least the time at which the scan began, less the possible clock skew.
-            let until_s = stop_s.max(self.context.wire.now_s().saturating_sub(SKEW_S));
+            let until_s = stop_s.max(self.context.transport.now_s().saturating_sub(SKEW_S));
             Scan {
                 number: *begun,
                 from_s,

@@ -14,7 +14,7 @@ const NO_TRANSACTION: &str = "999999999999999999999";
 const REMEDY: &str = "Ask your acquirer to enable this type of transaction for the merchant.";
 
 pub fn run(unionpay: &Unionpay, webhook_url: &str) -> Result<Vec<Probe>, Failure> {
-    let now_s = unionpay.context.wire.now_s();
+    let now_s = unionpay.context.transport.now_s();
     unionpay.find(PROBE_ORDER_ID, now_s)?;
     let request = RefundRequest {
         terms: trial_payment(now_s, "CNY"),

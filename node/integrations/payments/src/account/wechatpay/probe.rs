@@ -28,7 +28,7 @@ pub fn run(wechat: &Wechatpay, webhook_url: &str) -> Result<Vec<Probe>, Failure>
         ("create refunds", check(wechat, wechat.post(REFUNDS, &body))),
     ];
     let day = format_beijing_time(
-        wechat.context.wire.now_s().saturating_sub(2 * DAY_S),
+        wechat.context.transport.now_s().saturating_sub(2 * DAY_S),
         "%Y-%m-%d",
     );
     let bill = get(&format!("/v3/bill/tradebill?bill_date={day}&bill_type=ALL"));
@@ -47,7 +47,7 @@ pub fn run(wechat: &Wechatpay, webhook_url: &str) -> Result<Vec<Probe>, Failure>
 /// Opens and closes an unpaid order of each product, because only that tries the contracts and the app ID.
 pub fn sale(wechat: &Wechatpay) -> Probe {
     let open = |is_h5: bool| -> Result<(), Failure> {
-        let terms = trial_payment(wechat.context.wire.now_s(), "CNY");
+        let terms = trial_payment(wechat.context.transport.now_s(), "CNY");
         let order = wechat.order(&terms, terms.started_s + 600, &Purchase::default())?;
         let response = if is_h5 {
             wechat.post_h5(order, PHONE.into())

@@ -116,12 +116,15 @@ impl Admin {
     ) -> Answer<Vec<Block>> {
         // `told` is the lost operation that was acknowledged to the partner. Only the last two kinds, `Confirmed` and
         // `ConfirmedAndCancelled`, create an order and so need seats.
-        if lost.told < Acknowledged::Confirmed {
+        if lost.acknowledged < Acknowledged::Confirmed {
             return Ok(Vec::new());
         }
         let (lost, own) = (lost.clone(), purpose(lost.order));
         self.query(event_id, move |sale, _| {
-            let (wanted, may_borrow) = (seats(sale, &lost), lost.told != Acknowledged::Confirmed);
+            let (wanted, may_borrow) = (
+                seats(sale, &lost),
+                lost.acknowledged != Acknowledged::Confirmed,
+            );
             let purposes = sale.purposes().iter();
             let purposes = purposes.filter(|it| {
                 it.name == own || may_borrow && it.name.starts_with(LOST_ORDER_PURPOSE)

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::entry;
+use onsale_domain::check_in;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -34,7 +34,7 @@ pub struct Kit {
 #[derive(Default, Serialize, Deserialize, JsonSchema)]
 pub struct OfflineBundle {
     #[serde(flatten)]
-    pub kit: Kit,
+    pub contents: Kit,
     /// The ticket ID for each current season code, which is hashed like an imported barcode.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub season_codes: BTreeMap<String, String>,
