@@ -301,8 +301,8 @@ impl State {
         pace.set_ceilings(ceilings);
         pace.set_unwanted_tickets(unwanted.unwrap_or(0));
         self.throttle.set(plan.ceilings.per_minute, &self.clock);
-        // In these counters, `released` is the total admitted, and `at_the_desk` is how many admitted visitors have yet
-        // to use their pass to hold seats.
+        // In these counters, `released` is the total admitted, and `active` is how many admitted visitors have yet to
+        // use their pass to hold seats.
         let census = room.census;
         let elapsed = self.last_tick.elapsed();
         self.last_tick = Instant::now();

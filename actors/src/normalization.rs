@@ -65,7 +65,6 @@ impl NameNormaliser {
         let options;
         let mut request: Request<'_> = record::decode(record, scratch).ok()?;
         match &mut request.command {
-            // `wishes` holds the buyer's purchase options.
             Command::PlaceHold(hold) => {
                 options = self.normalise_options(sale, hold.options?)?;
                 hold.options = Some(&options);
@@ -196,7 +195,7 @@ impl Index {
 fn may_have_names(record: &[u8]) -> bool {
     use CommandKind::*;
     record::split(record).is_some_and(|(header, _)| match header.kind {
-        // `says_from` is the log level that the body needs. It is 0 for the basic form, which has nothing to respell.
+        // `body_level` is 0 for the basic form, which has nothing to respell.
         PlaceHold | PlaceHoldWithPass | PlaceHoldWithToken | MakeDeal => header.body_level > 0,
         HoldAddOns | HoldForOrder => true,
         kind => matches!(kind, ChangeHold | HoldAtCounter | DescribeOrder | JoinGroup),

@@ -1,5 +1,5 @@
-//! Identifies a node's data directory. The operator configures the node ID. The *incarnation ID* (stored as `life`) is
-//! drawn at random when the directory is created. Votes and acknowledgements belong to an incarnation, so a wiped
+//! Identifies a node's data directory. The operator configures the node ID. The *incarnation ID* (`life` in the file)
+//! is drawn at random when the directory is created. Votes and acknowledgements belong to an incarnation, so a wiped
 //! directory cannot act in place of the lost one, whose promises it has forgotten.
 //!
 //! The text file `identity` in the log directory holds both IDs, and the snapshot directory repeats the incarnation ID.

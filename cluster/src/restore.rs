@@ -172,7 +172,7 @@ pub async fn write_data_dir(
 
         map.nodes = BTreeMap::from([(id, node)]);
         map.descriptions.clear();
-        // `seizure` lists the expelled nodes. The fence makes this node refuse their calls.
+        // The fence makes this node refuse the calls of expelled nodes.
         Fence::open(&snapshots).await?.extend(&map.fencing).await?;
         if !map.fencing.expelled.is_empty() {
             snapshots

@@ -1,5 +1,5 @@
 //! Converts between Raft's types and their protobuf forms, for peer messages and snapshot files. Payload bytes are
-//! shared, never copied. A member's `life` is its data directory's incarnation ID.
+//! shared, never copied.
 
 use std::collections::{BTreeMap, BTreeSet};
 

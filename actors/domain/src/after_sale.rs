@@ -3,8 +3,8 @@
 //! Rows are never removed individually from its tables, so their order is the same on every replica and after a
 //! restore. An *envelope* is an encrypted record of personal data in the sale's vault.
 //!
-//! An order's *case* is its after-sale record. A *log level* is a version of the replicated log's rules. The
-//! `level_2_*` indexes serve orders from before log level 3, which recorded less about refunds and invoices.
+//! A *log level* is a version of the replicated log's rules. The `level_2_*` indexes serve orders from before log level
+//! 3, which recorded less about refunds and invoices.
 
 mod debts;
 mod groups;
@@ -64,9 +64,9 @@ pub(crate) struct AfterSale {
     /// The amount left on each voucher.
     pub(crate) vouchers: IdTable<i64>,
     pub(crate) voucher_labels: IdTable<VoucherLabel>,
-    /// The orders with a refund that their partner has yet to pay. Derived from the cases.
+    /// The orders with a refund that their partner has yet to pay. Derived from the records.
     pub(crate) unpaid: BTreeSet<OrderId>,
-    /// The sum of `Case::overpaid_profit`. Derived from the cases.
+    /// The sum of `AfterSaleRecord::overpaid_profit`. Derived from the records.
     pub(crate) overpaid_profit: i64,
     /// The numbers of the postings that amended orders without an `OrderMoney`. Derived from the ledger.
     pub(crate) level_2_postings: BTreeSet<(OrderId, u32)>,

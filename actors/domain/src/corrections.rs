@@ -9,7 +9,7 @@ use crate::season::SeasonStatus;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Corrections {
-    /// How often an order's address has changed before its payment, when it had no `Case` to count in.
+    /// How often an order's address has changed before its payment, when it had no `AfterSaleRecord` to count in.
     pub(crate) unpaid: BTreeMap<OrderId, u32>,
     /// The orders that the owner of their address has reported as somebody else's.
     pub(crate) disowned: BTreeSet<OrderId>,

@@ -418,7 +418,7 @@ impl Orders {
             }
             // A season ticket's payment precedes its order. `check_seasons` covers it.
             _ if payment.spans_events() => true,
-            // A charge with a history (`later`), such as retained, credited or lost money, can outlive its order.
+            // A charge with a history, such as retained, credited or lost money, can outlive its order.
             _ if payment
                 .paying_charge()
                 .is_some_and(|it| it.history.is_some()) =>

@@ -1,7 +1,7 @@
 //! Promo codes. This file stores the codes that were added separately from the price list. `entered` describes the
 //! codes that a buyer typed, and `book` looks them up and counts their uses.
 //!
-//! A price list stores its discount rules in `List::limits`, and the eligibility conditions of a rule or type in `who`.
+//! A price list stores its discount rules in `List::limits`.
 //!
 //! Codes belong to a rule or ticket type by its ID, so they and their counts outlive a version of the list.
 

@@ -1,6 +1,6 @@
 //! An event's dates, and an index of the times that its policy sets. `sale/schedule.rs` combines the two.
 //!
-//! `entry.ways` lists the policy's entry rules. A `TicketClass` is a ticket's type and section, which entry rules match on.
+//! A `TicketClass` is a ticket's type and section, which entry rules match on.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

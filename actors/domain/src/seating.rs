@@ -78,7 +78,7 @@ pub(crate) struct Seating {
     sold: ChunkedVec<SoldSeats>,
     /// The number of sold places beyond each ticket's first, such as the later legs of a trip. Derived.
     sold_extra: u32,
-    /// Standing places that count as sold without an order. Derived from `Case::occupied`.
+    /// Standing places that count as sold without an order. Derived from `AfterSaleRecord::occupied`.
     occupied: Vec<crate::outcome::SeatRun>,
     /// Seat counts per buyer and channel. Derived, so snapshots omit them.
     usage: Usage,

@@ -1,7 +1,7 @@
 //! Tests a sale with a price list: the prices of holds, and what happens to their discounts when holds end.
 //!
-//! Amounts are in cents. A `Rule` is a discount. Its `Limits` say `who` may use it and how often, and `reopens` whether
-//! a cancelled order gives its use back. `Kind::First` is a *tier*: a special price for the first tickets sold. A
+//! Amounts are in cents. A `Rule` is a discount. Its `Limits` say who may use it and how often, and `reopens` whether a
+//! cancelled order gives its use back. `Kind::First` is a *tier*: a special price for the first tickets sold. A
 //! `QuoteQuery` asks for a quote, with one `PriceLocation` per ticket. `ReopenSale` resets a sale in test mode.
 
 // The purity lints are meant for the library.

@@ -33,7 +33,7 @@ struct Case<'a> {
     types: BTreeMap<String, u16>,
     /// The discount rules, with a rounding increment (`step`) and a minimum price (`floor`).
     terms: Terms,
-    /// What is left of each rule. `is_had` means that this buyer has used it up.
+    /// What is left of each rule.
     stock: Vec<RuleStock>,
 }
 

@@ -182,7 +182,7 @@ fn encode_purpose(purpose: &str, out: &mut Vec<u8>) -> Result<(), Malformed> {
     Ok(())
 }
 
-/// Encodes a waiting room's limits. `at_the_desk` limits how many admitted visitors may shop at once.
+/// Encodes a waiting room's limits. `max_active` limits how many admitted visitors may shop at once.
 fn encode_ceilings(ceilings: &AdmissionLimits, out: &mut Vec<u8>) {
     let AdmissionLimits {
         per_minute,

@@ -53,7 +53,7 @@ pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, R
     let deal_ends_ms = payment
         .deal_ends_ms()
         .filter(|_| payment.stage == Stage::Awaiting);
-    // The order has an after-sale record (`case`), and no valid tickets left.
+    // The order has an after-sale record, and no valid tickets left.
     let is_cancelled = || sale.after_sale_record(id).is_some() && sale.tickets(id).is_err();
     let hold = sale
         .hold(payment.hold)

@@ -5,8 +5,8 @@
 //! is outside its days or hours, `gives_rest` if it grants a partial discount when its budget runs low, and `reopens`
 //! if a return gives its use back.
 //!
-//! A *locked price* is the one that a hold or order keeps. Its `open` is the bit mask of the rules that the buyer could
-//! use, `off` lists its discounts, and `origin` links the orders that share one purchase's discounts.
+//! A *locked price* is the one that a hold or order keeps. Its `origin` links the orders that share one purchase's
+//! discounts.
 
 use std::sync::Arc;
 

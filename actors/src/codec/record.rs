@@ -55,7 +55,7 @@ impl Header {
     }
 }
 
-/// Returns the value of [`Header::says_from`] for a command.
+/// Returns the value of [`Header::body_level`] for a command.
 pub fn min_level_of(command: &Command<'_>) -> u8 {
     if command.level() > command.kind().about().level {
         command.level() as u8

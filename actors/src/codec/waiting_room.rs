@@ -3,7 +3,7 @@
 //! Some stored names need explaining:
 //!
 //! - `beacon`: a public random value that is mixed into the shuffle.
-//! - `at_the_desk`: the limit on admitted visitors who have not held seats yet.
+//! - `max_active`: the limit on admitted visitors who have not held seats yet.
 //! - `own_keys`: whether visitor IDs are scoped to their partner.
 //! - `credits`: each lane's balance in the weighted round robin.
 //! - `released`: the join numbers of the admitted visitors, in order.

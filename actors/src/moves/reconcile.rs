@@ -36,7 +36,7 @@ pub(super) async fn run(mover: Weak<Mover>) {
         let map = mover.cluster.map();
         for machine in mover.sales.machines().iter().filter(|it| it.is_leader()) {
             let group = machine.group();
-            // Check the sales that have been moved according to either the map (`stays`) or the group.
+            // Check the sales that have been moved according to either the map or the group.
             let assignments = map
                 .assignments
                 .iter()

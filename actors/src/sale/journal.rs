@@ -56,7 +56,6 @@ impl StateImage {
         }
         let is_on_sale = matches!(state.phase, Phase::Open | Phase::Paused);
         let mut payments = state.payments.iter();
-        // `office` is the after-sale state.
         let mut vouchers = state.after_sale.iter().flat_map(|it| &it.vouchers);
         let is_settled = payments.all(Payment::is_closed_and_repaid)
             && vouchers.all(|(_, balance)| *balance == 0);

@@ -45,8 +45,8 @@ impl Owner {
     fn read_stats(&self) -> Option<StatsReading> {
         let until_ms = self.context.clock.now_ms().saturating_add(LIFETIME_MS);
         let (stats, later_ms) = (self.stats()?, self.now_ms().saturating_add(LIFETIME_MS));
-        // Some statistics change without a log entry: a waiting room's, the phase, and the after-sale counts
-        // (`office`). If they may do so within the lifetime, the reading expires at once.
+        // Some statistics change without a log entry: a waiting room's, the phase, and the after-sale counts. If they
+        // may do so within the lifetime, the reading expires at once.
         let changes_with_time = stats.room.is_some()
             || self.live().is_ok_and(|sale| {
                 sale.phase_at(later_ms) != stats.phase

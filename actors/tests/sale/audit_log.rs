@@ -1,5 +1,5 @@
-//! Tests that each command with a *principal* (its author, stored as `byline`) leaves one audit record, which survives
-//! snapshots, freezing and deletion.
+//! Tests that each command with a *principal* (its author) leaves one audit record, which survives snapshots, freezing
+//! and deletion.
 
 use std::sync::Arc;
 use std::time::Duration;

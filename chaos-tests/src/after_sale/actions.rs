@@ -185,7 +185,6 @@ impl Simulation {
                 let refund_percent = self.tickets[at].refund_percent;
                 let tickets = self.tickets.iter_mut();
                 let new = tickets.filter(|it| it.ticket.order == order);
-                // An order's `case` is its after-sale record.
                 let money = self
                     .sale
                     .after_sale_record(order)

@@ -128,8 +128,8 @@ impl Simulation {
         charge.refunded_outside += amount;
         charge.is_reversed |= is_reversal;
         *self.report.entry("reversal").or_default() += u64::from(is_reversal);
-        // This also affects the `heirs`, the orders that the payment has funded through exchanges. The model can no
-        // longer predict their refunds, and a reversal voids their tickets unless nothing was left to refund.
+        // This also affects the orders that the payment has funded through exchanges. The model can no longer predict
+        // their refunds, and a reversal voids their tickets unless nothing was left to refund.
         let mut related = vec![order];
         related.extend(
             self.sale

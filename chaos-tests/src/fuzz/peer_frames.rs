@@ -1,7 +1,7 @@
 //! Fuzzes the messages between nodes. Each must survive a round trip, which for Raft messages includes the conversion
 //! to Raft's own types.
 //!
-//! A *lane* is a stream that carries Raft messages between two nodes. `life` is a data directory's incarnation ID.
+//! A *lane* is a stream that carries Raft messages between two nodes.
 
 use std::fmt::Debug;
 

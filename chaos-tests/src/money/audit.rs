@@ -116,7 +116,6 @@ impl Simulation {
         let net = record.balance - record.paid_manually;
         let is_dispute_lost = record.has_dispute(DisputeStage::Lost);
         let refunded_outside: i64 = record.outside.iter().map(|it| it.amount).sum();
-        // `lot` is the sale's decision about what the charge is used for.
         let has_bought = charge.disposition == ChargeDisposition::Pays;
         let pays = has_bought && self.is_paid(order);
         let is_unmatched = charge.disposition == ChargeDisposition::Unmatched && !is_dispute_lost;

@@ -1,5 +1,5 @@
 //! The root group's append-only audit log. It records the map changes that people requested, and the Merkle tree heads
-//! (`seal`) of the events' own audit logs. A record's `byline` identifies its author.
+//! of the events' own audit logs.
 //!
 //! It is stored beside the map rather than in it, because the map is copied and hashed as a whole.
 

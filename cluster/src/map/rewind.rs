@@ -64,8 +64,8 @@ impl Map {
         let has_user_roles = self.log_level() >= level::SCHEDULES;
         let used_uploads = BTreeSet::from_iter(self.uploads_in_use().into_iter().map(String::from));
         let Map {
-            // Replaced: the restored cluster has new members, its own record of forced takeovers (`seizure`), and a new
-            // key to sign waiting-room passes.
+            // Replaced: the restored cluster has new members, its own record of forced takeovers, and a new key to sign
+            // waiting-room passes.
             nodes: _,
             descriptions: _,
             fencing: _,
@@ -147,7 +147,6 @@ impl Map {
         }
         owner_emails.clone_from(&later.owner_emails);
         report.rewind_webhooks(webhooks, keys, later);
-        // `strays` are charges that match no order.
         let changed_charges =
             changed(&*unmatched_payments, &later.unmatched_payments).map(|id| &id.charge);
         report.note_kept("unmatched charge", changed_charges);
@@ -185,7 +184,7 @@ impl Map {
         report.rewind_series(series, later, sales);
         *version = later.version.max(*version);
 
-        // Undo changes to events, keys and feature flags (`releases`), except for withdrawals.
+        // Undo changes to events, keys and feature flags, except for withdrawals.
         let mut drafts = Vec::new();
         for (event, entry) in sales.iter_mut() {
             report.rewind_sale(entry, later.sales.get(event));
@@ -197,8 +196,8 @@ impl Map {
         report.rewind_flags(feature_flags, later);
         report.rewind_uploads(uploads, later, &used_uploads);
 
-        // `stays` assigns sales to Raft groups, and `traces` lists the groups that must still erase an old copy of a
-        // sale. A new data directory has no such copy.
+        // An assignment's `traces` lists the groups that must still erase an old copy of a sale. A new data directory
+        // has no such copy.
         assignments.values_mut().for_each(|it| it.traces.clear());
         let [old, last] =
             [&*halls, &later.halls].map(|halls| halls.of(None).map(|hall| (&hall.id, hall)));

@@ -223,7 +223,7 @@ impl Map {
         }
         // Work on a copy, so that a rejection changes nothing.
         let mut next = self.clone();
-        // `seizure` is present only in a forced takeover, and lists the directories to expel.
+        // `fencing` is present only in a forced takeover, and lists the directories to expel.
         if let Some(fencing) = &switch.fencing {
             if fencing.term == 0 {
                 return Err(MapRejection::BadValue);

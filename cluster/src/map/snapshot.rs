@@ -1,7 +1,4 @@
 //! Encodes and decodes the whole cluster map for the root group's snapshots.
-//!
-//! Some stored names are older: `stays` are sales' group assignments, `strays` are unmatched payments, `brakes` are
-//! manual overrides, `releases` are feature flags, and `seizure` is the state of forced takeovers.
 
 use bytes::Bytes;
 use onsale_proto::log::v1 as pb;

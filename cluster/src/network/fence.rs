@@ -1,8 +1,7 @@
 //! This node's durable list of the data directories that forced takeovers have expelled. The peer listener rejects
 //! their calls, and a node that finds its own identity in the list refuses to start.
 //!
-//! In a *forced takeover* (`seizure` in the map), a standby site replaces the active one without its agreement. `life`
-//! is a data directory's incarnation ID.
+//! In a *forced takeover*, a standby site replaces the active one without its agreement.
 
 use std::io;
 use std::sync::Arc;

@@ -64,7 +64,7 @@ impl Node {
         }
         let root = self.replicas.get(ROOT_GROUP);
         let listed = root.and_then(|root| root.member_incarnation(node));
-        // `life` is the data directory's incarnation ID. Old memberships record 0, which matches any.
+        // Old memberships record the incarnation ID 0, which matches any.
         if listed.is_some_and(|incarnation| incarnation != 0 && incarnation != peer.incarnation) {
             return Err(format!(
                 "node {node} runs on another data directory. Use `onsale ctl nodes replace {node} --at {address}`"

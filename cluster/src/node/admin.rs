@@ -108,7 +108,6 @@ impl Cluster {
         if self.map().nodes.contains_key(&node.node_id) {
             return Ok(());
         }
-        // `seizure` lists the nodes that forced takeovers have expelled.
         if self.map().fencing.bans_id(node.node_id) {
             let reason = format!(
                 "a takeover has expelled node {}: give the new node another id",

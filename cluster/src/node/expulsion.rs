@@ -1,8 +1,7 @@
 //! Stops the old nodes that a forced takeover or a restore has expelled. A node learns of its expulsion at startup,
 //! when the new cluster rejects one of its calls, or from the new root leader, which keeps notifying it.
 //!
-//! The *fence* is this node's durable list of expelled data directories, and `Map::seizure` is the replicated one.
-//! `life` is a directory's incarnation ID.
+//! The *fence* is this node's durable list of expelled data directories, and `Map::fencing` is the replicated one.
 
 use std::sync::Arc;
 

@@ -1,5 +1,5 @@
 //! The `Meet` handshake, in which nodes exchange their identities: a node ID, and the random incarnation ID of the
-//! node's data directory (`life` on the wire). The latter reveals a wiped or swapped disk.
+//! node's data directory. The latter reveals a wiped or swapped disk.
 //!
 //! A new cluster is bootstrapped only after all *founders*, its configured initial nodes, have confirmed in one round
 //! that their data directories are new. Later, a node uses the handshake to detect that the cluster has removed it, or
@@ -260,7 +260,8 @@ impl Node {
         }
         // `members_at` is a membership's log ID. Only a peer whose membership is at least as new can prove the removal.
         let own_at = root.membership_log_id();
-        // `known_life` is this node's incarnation ID in the peer's committed membership, or `None` if it is not listed.
+        // `known_incarnation` is this node's incarnation ID in the peer's committed membership, or `None` if it is not
+        // listed.
         let omits_this_node = |peer: &pb::MeetResponse| {
             let peer_at = peer.members_at.map(wire::decode_log_id);
             peer.known_incarnation.is_none() && peer_at.is_some() && peer_at >= own_at

@@ -121,7 +121,7 @@ impl Cluster {
         // Memberships from the first release have no incarnation IDs, so ask those nodes.
         if ids.iter().any(|(_, incarnation)| *incarnation == 0) {
             let responses = inner.components.enter(inner.handshake_with_members()).await;
-            // `life` is the peer's incarnation ID. `known_life` is set if the peer knows this node as a member.
+            // `known_incarnation` is set if the peer knows this node as a member.
             let members = responses.iter().filter(|it| it.known_incarnation.is_some());
             ids.extend(members.map(|it| (it.node_id, it.incarnation)));
         }

@@ -1,8 +1,8 @@
 //! Each group's leader changes its Raft membership to match the cluster map, one step at a time.
 //!
-//! A member is a node ID together with the random *incarnation ID* of its data directory (`life` in messages, and 0 if
-//! unknown). Every node is in the root group, whose membership decides which incarnation is current. A *standby* is a
-//! node at another site that replicates every group without voting.
+//! A member is a node ID together with the random *incarnation ID* of its data directory (0 if unknown). Every node is
+//! in the root group, whose membership decides which incarnation is current. A *standby* is a node at another site that
+//! replicates every group without voting.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

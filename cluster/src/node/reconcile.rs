@@ -4,7 +4,7 @@
 //!
 //! Two kinds of node keep groups that are not placed on them. A *standby* replicates every group without voting. And
 //! during a *forced takeover*, in which the survivors expel a lost site, every survivor keeps every group until the map
-//! records the takeover (as its `seizure`).
+//! records the takeover.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

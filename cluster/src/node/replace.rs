@@ -2,7 +2,7 @@
 //! incarnation in the root group. Each sale group's leader then sees the difference, removes the old member and adds
 //! the new one. Every step is idempotent, so repeating the command after a crash resumes it.
 //!
-//! The *incarnation ID* is a random ID that each new data directory gets. Messages call it `life`.
+//! The *incarnation ID* is a random ID that each new data directory gets.
 
 use std::collections::BTreeMap;
 use std::sync::{MutexGuard, PoisonError};

@@ -6,7 +6,7 @@
 //! later term.
 //!
 //! The *fence* is a durable list of expelled data directories, whose calls a node refuses. Each is identified by its
-//! node and its incarnation ID (`life`). The map stores the fence of the last finished takeover as `seizure`.
+//! node and its incarnation ID. The map stores the fence of the last finished takeover.
 
 mod endangered_sales;
 mod recovery;

@@ -5,7 +5,7 @@
 //! the most up-to-date log. Only that replica can win the next election, and ordinary replication updates the others.
 //!
 //! The steps are `Probe` (check that the lost nodes are down), `Fence` (durably refuse their calls) and `Force` (append
-//! the membership). `life` is a data directory's incarnation ID, and the map's `seizure` is the last finished takeover.
+//! the membership).
 
 use std::collections::BTreeMap;
 

@@ -179,7 +179,7 @@ fn missing_sale_blocks_a_forced_takeover_until_its_loss_is_accepted() {
     assert_eq!(inventory.listed.len(), 3);
 
     test.wait_until("the groups are taken over", |_| force(&[7, 8]).is_ok());
-    // The node knows the takeover's term before the map records it (as `seizure`).
+    // The node knows the takeover's term before the map records it.
     assert!(east.takeover_term() > east.map().fencing.term);
 }
 

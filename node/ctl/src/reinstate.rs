@@ -4,8 +4,7 @@
 //! The restore lists them in `gap.json`, one *line* each, with *recordings* from which they can be replayed. Lines
 //! without a recording are entered as new purchases. A conflicting order is reported, and its seats are blocked.
 //!
-//! `line.what` is the request that reinstates a line, and its field `told` is the outcome that was acknowledged to the
-//! partner. The JSON calls conflicts `unfit`, and blocked seats `kept`.
+//! The JSON calls conflicts `unfit`, and blocked seats `kept`.
 
 mod recorded;
 

@@ -166,8 +166,6 @@ impl Running {
         settings.cluster.migrates = migration.as_ref().is_some_and(|it| !it.is_finished());
         let notifier = settings.partners.notifier.clone();
         let providers = settings.partners.providers.clone();
-        // `Engine` and `Parts` have released field names: `place` is the router, `door` the authenticator, and
-        // `courier` the notification dispatcher.
         let Engine {
             sales,
             router,

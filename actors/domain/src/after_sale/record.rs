@@ -1,4 +1,4 @@
-//! The after-sale record (*case*) of an order: its returns, funds, contact and invoices. Most orders have none.
+//! The after-sale record of an order: its returns, funds, contact and invoices. Most orders have none.
 //!
 //! A ticket's *place* is its index in the order.
 //!

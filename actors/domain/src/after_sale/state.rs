@@ -14,9 +14,7 @@ use crate::ledger::{Custodian, Ledger, Posting};
 use crate::orders::Forfeit;
 use crate::schedule::Timetable;
 
-/// The stored form of `AfterSale`, which documents the fields. Some have older names here: `desk` is the header,
-/// `stubs` are the ticket records, `watched` counts payment tries, `news` is the outbox, and `gatherings` are the
-/// deadlines of group purchases.
+/// The stored form of `AfterSale`, which documents the fields.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct AfterSaleState {
     pub header: AfterSaleHeader,

@@ -1,7 +1,7 @@
 //! `AskReminder`: subscribes a visitor to a reminder before the sale opens. Subscribing twice yields one reminder.
 //!
 //! An *envelope* is an encrypted record of personal data in the sale's vault. Its `tags` are keyed hashes of single
-//! fields (0 if absent), and `print` is a hash of all its contents.
+//! fields (0 if absent), and `fingerprint` is a hash of all its contents.
 
 use std::sync::Arc;
 

@@ -12,7 +12,7 @@ impl Sale {
         self.check_not_gift_cards()?;
         self.changing = true;
         let header = &mut self.after_sale.header;
-        // `fate` is the event's status. Resetting `swept` makes `SweepOrders` start again at the first order.
+        // Resetting `swept` makes `SweepOrders` start again at the first order.
         if header.status != EventStatus::Cancelled {
             (header.status, header.swept) = (EventStatus::Cancelled, 0);
         }

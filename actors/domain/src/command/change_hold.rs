@@ -4,9 +4,8 @@
 //! The hold keeps the price list and the time by which it was priced, unless it costs less now.
 //! Only additional tickets need a waiting-room pass. Watchers see only the seats that differ.
 //!
-//! `wishes` are the buyer's purchase options, such as ticket types and promo codes. With inventory rules (`has_inventory`),
-//! a ticket can span several places, of which the first is its *head*. A *weight* counts both tickets and places, for
-//! limits and quotas.
+//! With inventory rules (`has_inventory`), a ticket can span several places, of which the first is its *head*. A
+//! *weight* counts both tickets and places, for limits and quotas.
 
 use crate::change::{Change, Fact, SeatState};
 use crate::command::Request;

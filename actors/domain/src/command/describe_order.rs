@@ -1,7 +1,7 @@
 //! `DescribeOrder`: sets an order's referral code and the buyer's contact details, which triggers its notifications.
 //!
-//! An order's *case* is its after-sale record. An *envelope* is an encrypted record of personal data in the sale's
-//! vault. Its `tags` are keyed hashes of single fields (0 if absent), and `print` is a hash of all its contents.
+//! An *envelope* is an encrypted record of personal data in the sale's vault. Its `tags` are keyed hashes of single
+//! fields (0 if absent), and `fingerprint` is a hash of all its contents.
 
 use std::sync::Arc;
 

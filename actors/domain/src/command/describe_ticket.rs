@@ -4,7 +4,7 @@
 //! add a data-subject ID, and may add a document number once. An empty medium unbinds a lost one.
 //!
 //! An *envelope* is an encrypted record of personal data in the sale's vault. Its `tags` are keyed hashes of single
-//! fields (0 if absent), and `print` is a hash of all its contents. The flag that accompanies the partner ID says
+//! fields (0 if absent), and `fingerprint` is a hash of all its contents. The flag that accompanies the partner ID says
 //! whether staff entered the data. A ticket's *place* is its index in its order.
 
 use std::sync::Arc;

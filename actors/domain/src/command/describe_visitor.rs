@@ -1,8 +1,8 @@
 //! `DescribeVisitor`: stores a waiting-room visitor's contact details, to notify them when they are admitted.
 //!
 //! A visitor's `turn` is their state in the waiting room. An *envelope* is an encrypted record of personal data in the
-//! sale's vault. Its `tags` are keyed hashes of single fields (0 if absent), and `print` is a hash of all its contents.
-//! The flag that accompanies the partner ID says whether staff entered the data.
+//! sale's vault. Its `tags` are keyed hashes of single fields (0 if absent), and `fingerprint` is a hash of all its
+//! contents. The flag that accompanies the partner ID says whether staff entered the data.
 
 use std::sync::Arc;
 

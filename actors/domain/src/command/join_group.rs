@@ -1,8 +1,7 @@
 //! `JoinGroup`: adds a paid group-buying order to one of its partner's groups, creating the group if needed. All
 //! members' tickets become valid when the group has enough buyers.
 //!
-//! An order's *case* is its after-sale record. Its `gathering` is its state in group buying. Group names are compared
-//! *folded*, ignoring case and punctuation.
+//! Group names are compared *folded*, ignoring case and punctuation.
 
 use super::service::{SeatsResult, check_texts, no_seats};
 use crate::after_sale::{Group, GroupStage};

@@ -2,9 +2,6 @@
 //!
 //! The places count as sold, so nothing is sold twice, and their codes are valid at once. They cost the list price of
 //! the first ticket type, without fees. `ReportLease` and `EndLease` return the unsold ones.
-//!
-//! An order's *case* is its after-sale record. `priced.by` is the price list that priced an order. A ticket type's
-//! `who` is the audience that may buy it.
 
 use super::service::{SeatsResult, check_len};
 use super::{PaymentReference, Request};

@@ -167,7 +167,7 @@ impl Sale {
             self.record_retained(old);
         }
         // 2. Consume the voucher or the old tickets, and collect the details and funds (amounts by source) that move to
-        // the new order's after-sale record, its `case`.
+        // the new order's after-sale record.
         let partner = owner.partner;
         // The new money for the tickets themselves, without a resale's premium (the amount above face value).
         let mut amount = due;

@@ -3,8 +3,7 @@
 //!
 //! A note can name a person, so it is kept in the vault and is erased with any other personal data of its order.
 //!
-//! An *envelope* is an encrypted record of personal data in the sale's vault. An order's *case* is its after-sale
-//! record.
+//! An *envelope* is an encrypted record of personal data in the sale's vault.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -55,7 +55,7 @@ impl Sale {
         let record = self.ticket_record(ticket.number);
         match price {
             // The price must be within the cap. Unless it is exactly the face value, it must also be a multiple of the
-            // rounding step of the order's price list (`priced.by`).
+            // rounding step of the order's price list.
             Some(price)
                 if !(0..=max).contains(&price)
                     || price != face.price

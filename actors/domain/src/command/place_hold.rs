@@ -10,8 +10,6 @@
 //! 7. The organiser has granted what the price needs of its `shared_codes`.
 //!
 //! Events with inventory rules use `place_composed_hold.rs`.
-//!
-//! `wishes` are the buyer's purchase options, such as ticket types and promo codes.
 
 use crate::change::{Change, Fact, SeatState};
 use crate::command::Request;

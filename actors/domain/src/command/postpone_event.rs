@@ -1,8 +1,7 @@
 //! `PostponeEvent`: moves the event to another date. Tickets stay valid, and nothing is refunded automatically.
 //! `SweepOrders` notifies the buyers, who can get a full refund until `answer_until_ms`.
 //!
-//! `fate` is the event's status: as planned, postponed or cancelled. `swept` counts the orders that `SweepOrders` has
-//! processed.
+//! `swept` counts the orders that `SweepOrders` has processed.
 
 use super::service::{SeatsResult, no_seats};
 use crate::after_sale::EventStatus;

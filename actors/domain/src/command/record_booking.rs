@@ -21,8 +21,7 @@ impl Payment {
     /// Returns the part of a bank transfer that has arrived and waits for the rest.
     pub fn instalments(&self) -> Option<(ChargeName, Money)> {
         let bookings = &self.transfer()?.bookings;
-        // Find this transfer's unmatched charge. It has no refund or dispute (`later`), and no other provider
-        // (`elsewhere`).
+        // Find this transfer's unmatched charge. It has no refund or dispute, and no other provider (`elsewhere`).
         let charge = self.charges.iter().find(|it| {
             it.disposition == ChargeDisposition::Unmatched
                 && it.history.is_none()

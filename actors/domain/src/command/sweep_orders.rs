@@ -2,9 +2,9 @@
 //! postponed event, reminders, slow payments, the waiting list, and expired buying groups. Progress is stored in the
 //! sale, so a new leader continues it.
 //!
-//! `fate` is the event's status: as planned, postponed or cancelled. A *premium* is the amount paid above face value
-//! for a resold ticket. `swept` and `reminded` count the orders and reminders that have been processed. `planted(..)`
-//! enables a deliberate bug for mutation tests, and is always false in production.
+//! A *premium* is the amount paid above face value for a resold ticket. `swept` and `reminded` count the orders and
+//! reminders that have been processed. `planted(..)` enables a deliberate bug for mutation tests, and is always false
+//! in production.
 
 use super::service::{SeatsResult, no_seats};
 use crate::after_sale::{EventStatus, LeaseStage, OutboxTopic, ReversalReason};

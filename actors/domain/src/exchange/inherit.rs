@@ -34,7 +34,7 @@ pub struct Inheritance {
     pub referral: String,
     pub email_changes: u32,
     pub is_imported: bool,
-    /// See `Case::taken_elsewhere`.
+    /// See `AfterSaleRecord::taken_elsewhere`.
     pub taken_elsewhere: i64,
     /// The commission of the purchase's referral link.
     pub link_terms: Option<Referral>,

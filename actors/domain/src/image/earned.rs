@@ -1,8 +1,7 @@
 //! Sums the earnings of paid orders by category, ticket type and channel. A cancelled order adds only the money that
 //! was *withheld* from its refund to pay for a discount that related orders no longer qualify for.
 //!
-//! An order's *case* is its after-sale record. A ticket that spans several places, such as a festival pass, is counted
-//! under its first, or *primary*, place.
+//! A ticket that spans several places, such as a festival pass, is counted under its first, or *primary*, place.
 
 use std::collections::BTreeMap;
 

@@ -160,8 +160,8 @@ impl Terms {
                 indexed().for_each(|(at, ticket)| set_off(at, ticket.price.saturating_sub(*price)));
             }
             Kind::First { until_sold, price } => {
-                // An early-bird tier. Tickets that remain after a return (`are_rest`) keep it if they had it, even if
-                // it is sold out.
+                // An early-bird tier. Tickets that remain after a return keep it if they had it, even if it is sold
+                // out.
                 let left = if inputs.is_remainder {
                     usize::MAX
                 } else {

@@ -62,7 +62,7 @@ pub(crate) struct Feed {
     pub(super) changes: ChunkedVec<u32>,
 }
 
-/// The exported feed: its epoch (`trials`) and the order number of each change (`later`).
+/// The exported feed: its epoch and the order number of each change.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FeedState {
     pub epoch: u32,

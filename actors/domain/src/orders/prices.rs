@@ -328,7 +328,7 @@ impl Prices {
         let mut stock = Vec::new();
         self.count_stock(self.version(), None, &[], &mut stock);
         for rule in &mut stock {
-            // Without a buyer, `count_stock` marks per-buyer limits as reached (`is_had`). A new buyer has not.
+            // Without a buyer, `count_stock` marks per-buyer limits as reached. A new buyer has not.
             rule.is_at_buyer_limit = false;
         }
         stock
@@ -442,7 +442,7 @@ impl Prices {
             return Ok(None);
         };
         let mut stock = core::mem::take(&mut self.stock);
-        // The hold's own discounts (`off`) count as available to it.
+        // The hold's own discounts count as available to it.
         self.count_stock(price.version, Some(buyer), &price.discounts, &mut stock);
         self.restrict_to_granted(&price, &mut stock);
         let list = self.list(price.version).map(|it| &it.list);

@@ -25,7 +25,6 @@ impl PriceWithSections {
             ticket: off.ticket.saturating_add(first),
             ..*off
         };
-        // `open` is the bit mask of the rules for which the buyer was eligible, and `off` lists the discounts.
         (self.price.at_ms, self.price.eligible_rules) = (price.at_ms, price.eligible_rules);
         self.price
             .discounts

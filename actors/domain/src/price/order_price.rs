@@ -19,7 +19,8 @@ pub struct Price {
     pub version: u32,
     /// Equal in the orders that share one purchase's discounts through exchanges and resales; 0 in all others.
     pub origin: u32,
-    /// When the price was calculated. Repricing after a partial return uses the same time and the same `open`.
+    /// When the price was calculated. Repricing after a partial return uses the same time and the same
+    /// `eligible_rules`.
     pub at_ms: u64,
     /// A bit for each discount rule that the buyer was eligible for.
     pub eligible_rules: u64,

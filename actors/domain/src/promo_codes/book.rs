@@ -167,7 +167,6 @@ impl CodeBook {
                     .is_some()
                 && let Some(rule) = target.rule_in(list)
             {
-                // `open` has one bit for each rule that the buyer is eligible for.
                 price.eligible_rules &= !1_u64.wrapping_shl(rule.into());
             }
         }

@@ -4,7 +4,7 @@
 //! same state, so this behaviour cannot change.
 //!
 //! An order's *funds* are the amounts that paid for it, by source. Its *shares* are the parts of its price that go to
-//! the organiser, partners, tax and the platform. Its *case* is its after-sale record.
+//! the organiser, partners, tax and the platform.
 
 use crate::after_sale::{Fund, FundSource, OutboxTopic};
 use crate::bugs::{Bug, planted};

@@ -125,7 +125,7 @@ impl Sale {
     }
 
     /// Returns the number of orders that the batch command `SweepOrders` has yet to process after the event's status
-    /// (`fate`) became postponed or cancelled.
+    /// became postponed or cancelled.
     pub fn orders_to_sweep(&self) -> u32 {
         let affected = match self.after_sale_header().status {
             EventStatus::AsPlanned => 0,

@@ -1,6 +1,6 @@
 //! Records the commands that staff issue in the audit log, and reads that log.
 //!
-//! The *principal* identifies who issued a command. A record stores it as `byline`.
+//! The *principal* identifies who issued a command.
 
 use std::sync::Arc;
 
@@ -47,7 +47,7 @@ impl Sale {
         outcome
     }
 
-    /// Returns a copy of the records and the ledger (`books`). For a test sale, `trial` counts its resets.
+    /// Returns a copy of the records and the ledger. For a test sale, `test_run` counts its resets.
     pub fn audit_log(&self) -> AuditLog {
         AuditLog {
             records: self.audit_log.clone(),

@@ -50,7 +50,7 @@ impl Sale {
         })
     }
 
-    /// Returns an order's wait for its group, if it has a group ticket. It is stored in the after-sale record (`case`).
+    /// Returns an order's wait for its group, if it has a group ticket. It is stored in the after-sale record.
     pub fn group_membership(&self, order: OrderId) -> Option<&GroupMembership> {
         self.after_sale_record(order)?.group_membership.as_deref()
     }
@@ -104,7 +104,7 @@ impl Sale {
 
     /// Returns the order with the next group deadline, if that deadline has been reached.
     pub(crate) fn due_group_order(&self, now_ms: u64) -> Option<OrderId> {
-        // Deadlines stay in the queue, and `gathered` counts those that have been processed.
+        // Deadlines stay in the queue, and `processed_group_deadlines` counts those that have been processed.
         let processed = self.after_sale_header().processed_group_deadlines as usize;
         let (until_ms, order) = self.after_sale.group_deadlines.get(processed)?;
         (*until_ms <= now_ms).then_some(*order)

@@ -1,8 +1,8 @@
 //! Notifications for guests, who have no order of their own: recipients of gifts, visitors of the waiting room, and
 //! buyers whose payment is slow.
 //!
-//! An outbox entry's `what` is its topic, and its `subject` is the number of an order or a visitor. `place` is a
-//! ticket's index in its order. The *vault* stores personal data in encrypted *envelopes*.
+//! An outbox entry's `subject` is the number of an order or a visitor. `place` is a ticket's index in its order. The
+//! *vault* stores personal data in encrypted *envelopes*.
 
 use std::sync::Arc;
 

@@ -95,7 +95,7 @@ impl Sale {
         }
         self.changing = true;
         self.carry_invoice_over(order);
-        // Remember the contact in the after-sale record (`case`) and the number of reversals (refunds, exchanges and
+        // Remember the contact in the after-sale record and the number of reversals (refunds, exchanges and
         // chargebacks), so that `issue_invoices` can tell what the command changed.
         let before = (
             self.after_sale_record(order)

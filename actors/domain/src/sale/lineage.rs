@@ -104,7 +104,7 @@ impl Sale {
         order: OrderId,
         tickets: PriceWithSections,
     ) -> UnearnedDiscounts {
-        // Use the price list under which the order was sold. Without discounts (`off`), nothing can be unearned.
+        // Use the price list under which the order was sold. Without discounts, nothing can be unearned.
         let priced = self
             .listed_price_of_order(order)
             .filter(|_| !tickets.price.discounts.is_empty());

@@ -1,6 +1,6 @@
 //! Summarises an order's history: its number, why it ended, and the orders that it was exchanged for.
 //!
-//! An order's *case* is its after-sale record. A *reversal* records one refund, exchange or chargeback.
+//! A *reversal* records one refund, exchange or chargeback.
 
 use crate::after_sale::{EventStatus, GroupStage, ReversalReason};
 use crate::features::Feature;

@@ -25,8 +25,8 @@ impl Sale {
         if let Some(record) = self.after_sale_record(order) {
             return record.funds.clone();
         }
-        // Many orders have no after-sale record (`case`). One source then paid the whole price: the provider's charge
-        // if there is one, and otherwise the partner.
+        // Many orders have no after-sale record. One source then paid the whole price: the provider's charge if there
+        // is one, and otherwise the partner.
         let price = self.orders.price_of(order);
         let source = self
             .payment(order)

@@ -4,7 +4,7 @@
 //! partner collected, which its account mixes with its commission. From log level 3 on, a later command never changes
 //! the lines of an earlier time.
 //!
-//! An order's *case* is its after-sale record. A *reversal* records one refund, exchange or chargeback.
+//! A *reversal* records one refund, exchange or chargeback.
 
 use core::ops::{Range, RangeInclusive};
 

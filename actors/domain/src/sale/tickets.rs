@@ -64,7 +64,7 @@ impl Sale {
         let sold = self.seating.sold(record.sold);
         let sold = sold.ok_or(Rejection::UnknownOrder)?;
         let price = self.orders.price_of(id);
-        // The after-sale record (`case`) lists the returned tickets. Only mutation tests plant the bug of ignoring it.
+        // The after-sale record lists the returned tickets. Only mutation tests plant the bug of ignoring it.
         let after_sale = self
             .after_sale_record(id)
             .filter(|_| !planted(Bug::TicketsRenumbered));

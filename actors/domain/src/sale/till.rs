@@ -1,7 +1,7 @@
 //! Writes and reads till entries, which record the money that a box-office clerk takes or pays out. Each amount is
 //! derived from the change to the order rather than passed in, so it cannot differ from the ledger.
 //!
-//! A `Tender` says who handled the money and how. An order's *case* is its after-sale record.
+//! A `Tender` says who handled the money and how.
 
 use crate::after_sale::{Creditor, FundSource};
 use crate::ids::OrderId;

@@ -60,7 +60,7 @@ impl SaleState {
 
     fn hash_without_extensions(&self) -> u64 {
         let mut base = self.legacy_hash();
-        // `trail` is the audit log. Seeding with the previous hash chains the parts together.
+        // Seeding with the previous hash chains the parts together.
         if !self.audit_log.is_empty() {
             base = xxh3_64_with_seed(&self.audit_log.to_bytes(), base);
         }
@@ -110,7 +110,6 @@ impl SaleState {
             hash_all(&self.payments, &mut words, payments::hash_payment);
         }
         if has_feed {
-            // `trials` counts the test-mode resets.
             let FeedState { epoch, changes } = &self.feed;
             words.add(u64::from(*epoch));
             hash_all(changes, &mut words, |number, words| {

@@ -131,7 +131,7 @@ impl Sale {
             return Err(StateError::Time);
         }
         // The inventory defines which places form a ticket, so it must be set before anything is counted. It comes from
-        // the newest policy in the event-wide settings (`desk`).
+        // the newest policy in the event-wide settings.
         if let Some((_, policy)) = after_sale.as_ref().and_then(|it| it.header.policies.last()) {
             let section_roles = policy
                 .is_sound()
@@ -156,7 +156,7 @@ impl Sale {
             sale.restore_order(order).ok_or(StateError::Order { at })?;
         }
         // The standing places of cancelled tickets stay taken while their visitors are inside. Each order's after-sale
-        // record (*case*) lists them.
+        // record lists them.
         let records = after_sale.iter().flat_map(|it| &it.records);
         for run in records.flat_map(|(_, after_sale_record)| after_sale_record.occupied()) {
             if !sale.seating.occupy_standing(*run) {

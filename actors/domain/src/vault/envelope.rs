@@ -118,8 +118,8 @@ impl Envelope {
         lens.iter().all(|len| (1..=max).contains(len)) && self.tags.words.len() <= WORDS_MAX
     }
 
-    /// Returns the part that is identical across retries. It keeps only 16 bits of `print`, because request hashes
-    /// outlive an erasure and must not identify a person.
+    /// Returns the part that is identical across retries. It keeps only 16 bits of `fingerprint`, because request
+    /// hashes outlive an erasure and must not identify a person.
     pub(crate) fn for_request_hash(&self) -> Envelope {
         Envelope {
             fingerprint: self.fingerprint & 0xffff,

@@ -1,8 +1,8 @@
 //! Takes visitors out of the waiting room when they leave or an operator removes them. Both are recorded in the
 //! published evidence from which anyone can verify the queue.
 //!
-//! An admitted visitor has a *pass* to hold tickets. `visitor_counts` counts the visitors in each state, and its `at_the_desk`
-//! counts those with an unused pass. `planted` switches on a deliberate bug for mutation tests.
+//! An admitted visitor has a *pass* to hold tickets. `visitor_counts` counts the visitors in each state, and its
+//! `active` counts those with an unused pass. `planted` switches on a deliberate bug for mutation tests.
 
 use super::visitors::{KeyMatch, Visitor};
 use super::{Reason, Refusal, Removal, VisitorPhase, WaitingRoom};

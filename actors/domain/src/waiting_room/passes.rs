@@ -176,7 +176,7 @@ impl WaitingRoom {
         let Some(pass) = self.passes.get_mut(&number) else {
             return;
         };
-        // `at_the_desk` counts the active passes with no tickets charged, so the first charge removes this one.
+        // `active` counts the passes with no tickets charged, so the first charge removes this one.
         if pass.spent == 0 && tickets > 0 {
             self.visitor_counts.active = self.visitor_counts.active.saturating_sub(1);
         }

@@ -275,7 +275,7 @@ impl WaitingRoom {
                     }
                     self.passes.insert(*number, Pass { ends_ms, spent });
                     self.expiries.push_back((ends_ms, *number));
-                    // `at_the_desk` counts the admitted visitors with an unused pass.
+                    // `active` counts the admitted visitors with an unused pass.
                     if spent == 0 {
                         self.visitor_counts.active = self.visitor_counts.active.saturating_add(1);
                     }

@@ -1,7 +1,6 @@
 //! Tests entry rules, and scans that offline devices upload later.
 //!
-//! An `EntryViolation` is the reason why a scan is refused. In it, a `way` is the index of an entry rule, and `NoRule` means
-//! that no rule covers the ticket.
+//! An `EntryViolation` is the reason why a scan is refused. `NoRule` means that no rule covers the ticket.
 
 use onsale_domain::TicketNumber;
 use onsale_domain::check_in::{EntryViolation, Scan, TicketClass};

@@ -3,7 +3,7 @@
 //!
 //! Until then the ticket is *barred* from entry. `GroupStage::LetGo` means that the group missed its deadline. A
 //! *sweep* is the background pass over the orders that issues the refunds and notices that are due. `TakeBack` is a
-//! refund by staff, regardless of the policy. An order's `case` is its after-sale record.
+//! refund by staff, regardless of the policy.
 
 use onsale_domain::after_sale::{Deal, GroupStage};
 use onsale_domain::command::{PaymentReference, Service};

@@ -4,8 +4,7 @@
 //!
 //! A `level` is the version of the log's rules; older levels keep their old results so that old logs replay. A `Deal`
 //! creates an order by exchange, resale or voucher. A *lease* is an order that assigns seats to a box office, which
-//! sells them offline and reports its sales later. A season ticket has one *part* in each of its events. A policy's
-//! `entry.ways` are its entry rules.
+//! sells them offline and reports its sales later. A season ticket has one *part* in each of its events.
 
 use std::sync::Arc;
 

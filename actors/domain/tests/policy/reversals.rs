@@ -47,7 +47,7 @@ fn total(shop: &Shop, order: OrderId) -> i64 {
     shop.sale.price_of_order(order).unwrap().price.total
 }
 
-/// Returns the refunded amount from the order's `case`, its after-sale record.
+/// Returns the refunded amount from the order's after-sale record.
 fn total_refunded(shop: &Shop, order: OrderId) -> i64 {
     shop.sale
         .after_sale_record(order)

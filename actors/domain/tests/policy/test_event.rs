@@ -279,7 +279,7 @@ impl TestEvent {
 
     /// Returns the tickets at `places` (all, if empty) under the policy. The result is the amount refunded.
     pub fn refund(&mut self, order: OrderId, places: &[u16]) -> Result<i64, Rejection> {
-        // An order's `case` is its after-sale record, and `returned` its refunds so far.
+        // `returned` is the order's refunds so far.
         let returned = |sale: &Sale| {
             sale.after_sale_record(order)
                 .map_or(0, |record| record.returned)

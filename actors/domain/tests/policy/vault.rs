@@ -4,8 +4,8 @@
 //! An *envelope* is one encrypted record. Its *tags* are hashes of its fields, which the sale can compare without
 //! decrypting it.
 //!
-//! Its `master` identifies the master key, `sealed` is the ciphertext, and `print` a fingerprint of the plaintext.
-//! Envelopes are numbered in the order in which they are stored.
+//! Its `master` identifies the master key, and `sealed` is the ciphertext. Envelopes are numbered in the order in which
+//! they are stored.
 
 use std::sync::Arc;
 

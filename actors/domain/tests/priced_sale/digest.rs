@@ -1,7 +1,7 @@
 //! Tests that the digest, which replicas compare to detect divergence, covers the ledger.
 //!
 //! A `level` is the version of the log's rules; older levels keep their old results so that old logs replay. The ledger
-//! is part of the after-sale state (`office`).
+//! is part of the after-sale state.
 
 use onsale_domain::Feature;
 use onsale_domain::after_sale::AfterSaleState;

@@ -176,7 +176,7 @@ fn pass_is_limited_in_tickets_and_time() {
     let refused = spend(&mut room, 0, 2);
     assert_eq!(refused, Err(Refusal::PassSpent { left: 1 }));
     room.credit_tickets(VisitorId(0), PartnerId(1), 3);
-    // `at_the_desk` counts the passes with no tickets charged, which is all three again.
+    // `active` counts the passes with no tickets charged, which is all three again.
     assert_eq!(room.visitor_counts().active, 3);
     spend(&mut room, 0, 4).unwrap();
     spend(&mut room, 1, 1).unwrap();

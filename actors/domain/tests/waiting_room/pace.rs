@@ -106,8 +106,8 @@ fn simulate(case: &Scenario) -> Stats {
     while sample.free > 0 {
         now_ms += TICK_MS;
         assert!(now_ms < 40 * stats.ideal_ms, "never sold out: {case:?}");
-        // Admitted visitors reach the sale, and unused passes expire. `at_the_desk` counts the admitted visitors who
-        // may still buy.
+        // Admitted visitors reach the sale, and unused passes expire. `active` counts the admitted visitors who may
+        // still buy.
         while let Some(Reverse((at_ms, admitted_ms))) = arrivals.peek().copied()
             && at_ms <= now_ms
         {

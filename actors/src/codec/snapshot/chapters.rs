@@ -38,8 +38,7 @@ const PURPOSES: u32 = 5;
 const PRICES: u32 = 6;
 const TICKET_CODES: u32 = 7;
 const PAYMENTS: u32 = 8;
-/// The feed of order changes: the number of test-mode resets (`trials`), and which order each change after a purchase
-/// concerns (`later`).
+/// The feed of order changes: the number of test-mode resets, and which order each change after a purchase concerns.
 const FEED: u32 = 9;
 const AFTER_SALE: u32 = 10;
 const SEASONS: u32 = 11;

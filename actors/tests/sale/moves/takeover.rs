@@ -58,7 +58,6 @@ fn test_mode() -> SaleRules {
 fn forget_the_sale(fixture: &MoveFixture) {
     let mut map = Map::clone(&fixture.map());
     map.sales.clear();
-    // `stays` records the sale's moves.
     map.assignments.clear();
     *fixture.maps.lock().unwrap() = vec![Arc::new(map)];
 }

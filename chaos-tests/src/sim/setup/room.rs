@@ -147,7 +147,7 @@ pub fn draw(plan: &Plan, sale: u64) -> RoomPlan {
     room
 }
 
-/// Draws optional limits on admissions per minute, and on visitors who are checking out at once (`at_the_desk`).
+/// Draws optional limits on admissions per minute, and on visitors who are checking out at once.
 fn admission_limits(rng: &mut StdRng) -> AdmissionLimits {
     AdmissionLimits {
         per_minute: rng.random_bool(0.3).then(|| rng.random_range(30..=600)),

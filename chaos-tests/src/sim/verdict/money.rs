@@ -68,7 +68,6 @@ pub fn discount_usage(sale: &Sale) -> BTreeMap<String, DiscountUsage> {
         let Some(priced) = sale.price_of_order(order.id) else {
             continue;
         };
-        // `off` lists the order's discount amounts, grouped by rule. `by.list` is the price list that it was priced by.
         for entries in priced.price.discounts.chunk_by(|a, b| a.rule == b.rule) {
             let limits = &priced.price_list.list.limits[usize::from(entries[0].rule)];
             let sum = discounts
@@ -192,7 +191,7 @@ impl MoneyView {
     }
 }
 
-/// Checks the sale's record of a charge against the provider's. `charge.lot` says what the sale did with the money.
+/// Checks the sale's record of a charge against the provider's.
 fn charge_error(
     actual: &ProviderCharge,
     charge: Option<&Charge>,

@@ -2,7 +2,7 @@
 //! which nodes must be expelled. This module does no I/O.
 //!
 //! In a *takeover*, a standby site replaces the active one. A forced takeover *fences* the old nodes off: it expels
-//! their data directories, each identified by its node and its incarnation ID (`life`).
+//! their data directories, each identified by its node and its incarnation ID.
 
 use std::collections::BTreeMap;
 

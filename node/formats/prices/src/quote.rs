@@ -1,6 +1,6 @@
 //! Prices a hypothetical order, and explains each discount, each fee and each rule that did not apply.
 //!
-//! In the domain's types, `kind` is a ticket type, and `who` is the audience to which a type or rule is restricted.
+//! In the domain's types, `kind` is a ticket type.
 
 use std::borrow::Cow;
 

@@ -10,7 +10,7 @@ pub fn contradiction(rule: &Rule, audience: &Audience, types: &[TicketType]) -> 
     let members = BTreeSet::from_iter(audience.members.iter().map(|it| it.to_ascii_lowercase()));
     // An `until_ms` of 0 means that the period never ends.
     let ends_before = |until_ms: u64, from_ms: u64| (1..=from_ms).contains(&until_ms);
-    // Explains why a ticket type is never sold at the times, or to the audience (`who`), that the rule requires.
+    // Explains why a ticket type is never sold at the times, or to the audience, that the rule requires.
     let obstacle = |kind: &TicketType| {
         let classes = kind
             .audience

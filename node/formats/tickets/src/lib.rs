@@ -1,8 +1,8 @@
 //! Creates and verifies ticket codes: static signed codes, which existing scanners can read, and rotating codes for
 //! phones. Both are derived on demand from the event's secret, and are never stored.
 //!
-//! The event's sale decides whether a ticket is admitted. Without a network, a `Scanner` decides from an offline bundle
-//! (`kit`). `wallet` puts codes into Apple and Google passes, and `pdf` into printable tickets.
+//! The event's sale decides whether a ticket is admitted. Without a network, a `Scanner` decides from an offline
+//! bundle. `wallet` puts codes into Apple and Google passes, and `pdf` into printable tickets.
 
 mod bitmap;
 pub mod bundle;

@@ -188,7 +188,7 @@ fn check_ticket(
     passage: &Passage,
 ) -> Verdict {
     if let (Claim::Code(code), Ok(current)) = (claim, ticket.id.parse::<TicketId>()) {
-        // `print` is the order's fingerprint. It differs if the number was reused after a test sale was reset.
+        // The order's fingerprint differs if the number was reused after a test sale was reset.
         if code.ticket.fingerprint != current.fingerprint {
             return Verdict::refusal(Reason::Invalid, message!("gate.reset"));
         }

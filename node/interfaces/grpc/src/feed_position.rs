@@ -12,8 +12,8 @@ use crate::status;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Position {
-    /// The numbers of new orders (`placed`) and later changes (`changed`) read so far, and an epoch (`trials`) that
-    /// changes with a test-data reset or a restore.
+    /// The numbers of new orders (`placed`) and later changes (`changed`) read so far, and an epoch that changes with a
+    /// test-data reset or a restore.
     cursor: OrderCursor,
     /// The hash of the history before the cursor. Positions from release 0.3 and earlier have none.
     history_hash: Option<u32>,

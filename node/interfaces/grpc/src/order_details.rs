@@ -1,7 +1,6 @@
 //! `GetOrderDetails`: everything that a buyer's order page shows beside the tickets, in one read.
 //!
-//! Personal data is stored in the sale's *vault*, as numbered entries that each hold an encrypted *envelope*. An
-//! order's *case* is its after-sale record, and `gathering` is its state in group buying.
+//! Personal data is stored in the sale's *vault*, as numbered entries that each hold an encrypted *envelope*.
 
 use std::sync::Arc;
 

@@ -117,7 +117,7 @@ impl PricesService for Prices {
             quote = reads::await_local(deadline, quote_within(left)).await?;
         }
         let (_, priced, mut skipped) = quote.map_err(|reason| status::rejected(reason, 0))?;
-        // `limits` are the price list's rules, and a rule's `who` says which buyers qualify.
+        // `limits` are the price list's rules.
         let rules = &priced.price_list.list.limits;
         // A rule may be named after its promo code, so hide such a rule from a buyer who does not qualify (`NotOpen`).
         skipped.retain(|(rule, reason)| {

@@ -61,7 +61,7 @@ pub async fn find_replica(
         {
             return Ok(Location::Local(replica.clone()));
         }
-        // Otherwise, use the sale's leader (`keeper`). A read is never forwarded twice.
+        // Otherwise, use the sale's leader. A read is never forwarded twice.
         match (router.leader_location(sale), replica) {
             (LeaderLocation::Here, Some(replica)) => return Ok(Location::Local(replica)),
             (LeaderLocation::There(channel), _) if !is_peer => {

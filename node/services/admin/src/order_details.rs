@@ -164,7 +164,6 @@ impl WholeOrder {
         let price = priced.map(|priced| price_message(priced, order.channel));
         let price = price.unwrap_or_default();
         let tickets = self.tickets.iter().enumerate().map(|(index, item)| {
-            // `by` is the price list by which the order was priced.
             let kind =
                 priced.and_then(|it| it.price_list.list.types.get(usize::from(item.ticket.kind?)));
             CaseTicket {

@@ -8,7 +8,6 @@ use onsale_proto::channel::v1::{Price, PricePart, SkipReason, TicketPrice, Unuse
 
 /// Itemises a price. `channel` is the sales channel of the hold or order, which determines the fees.
 pub fn price_message(priced: &PriceWithList, channel: ChannelId) -> Price {
-    // `by` is the price list that was applied, and `off` lists a ticket's discounts.
     let (price, list) = (&priced.price, &priced.price_list.list);
     let tickets = price.tickets.iter().zip(price.list_prices());
     let tickets = tickets.zip(price.discounts_by_ticket());

@@ -1,7 +1,7 @@
 //! A common interface to the three kinds of audit log: the cluster's, an event's changes, and an event's ledger.
 //!
-//! A change is stored with a `Byline`, which identifies the caller and the request. In stored names, a *trail* is an
-//! audit log, a *seal* is a Merkle tree head, the *books* are the ledger, and a *trial* is a run in test mode.
+//! A change is stored with a `Byline`, which identifies the caller and the request. The export format calls an audit
+//! log a *trail*, a Merkle tree head a *seal*, and a run in test mode a *trial*.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -155,10 +155,11 @@ pub fn event_of(name: &str) -> Option<u64> {
 
 /// The parsed name of an event's audit log. Times are log times.
 pub enum Name {
-    /// The log of changes. `life` is the time of the first change, which identifies this incarnation of the event.
+    /// The log of changes. `created_ms` is the time of the first change, which identifies this incarnation of the
+    /// event.
     Changes { created_ms: u64 },
-    /// The ledger of one test run of an event in test mode. `life` is that of the event's changes, or 0 if the ledger
-    /// began before the first change.
+    /// The ledger of one test run of an event in test mode. `created_ms` is that of the event's changes, or 0 if the
+    /// ledger began before the first change.
     TestRun {
         number: u64,
         created_ms: u64,

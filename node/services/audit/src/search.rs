@@ -3,7 +3,7 @@
 //! There is no index. A binary search finds the end of the time range, and a backward scan applies the other filters
 //! until the page is full or `max_scan` is reached.
 //!
-//! A `Byline` is the caller and request stored with a change. A `TreeHead` is a Merkle tree head, which searches omit.
+//! A `Byline` is the caller and request stored with a change. Searches omit Merkle tree heads.
 
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 

@@ -1,7 +1,7 @@
 //! Tests that forged exports are detected, that the bytes of leaves never change, and that searches filter correctly.
 //!
-//! A *leaf* is one record as hashed in a Merkle tree. The format calls an audit log a *trail*, a tree head a *seal*, a
-//! record's caller its `byline`, and a run in test mode a *trial*. *Reopening* an event discards its test ledger.
+//! A *leaf* is one record as hashed in a Merkle tree. The format calls an audit log a *trail*, a tree head a *seal*,
+//! and a run in test mode a *trial*. *Reopening* an event discards its test ledger.
 
 use std::sync::Arc;
 use std::time::Instant;

@@ -5,8 +5,8 @@
 //! protocol's transactions and messages, and `legacy` the work of earlier log levels. Moves are settled here.
 //!
 //! An event's moves between groups are numbered. `came_by` is the move that brought a copy to its group, and
-//! `fenced_by` the move that *fenced* it, which stops it from accepting commands. The map's `stays` are the events'
-//! group assignments. A [`RestoreState`] holds the states at the restore point and at the end of the backup.
+//! `fenced_by` the move that *fenced* it, which stops it from accepting commands. A [`RestoreState`] holds the states
+//! at the restore point and at the end of the backup.
 
 pub mod events;
 mod legacy;

@@ -222,7 +222,7 @@ impl LogFacts {
         Ok(())
     }
 
-    /// Collects the clock jumps and the holds' purchase options (`wishes`) from a log entry.
+    /// Collects the clock jumps and the holds' purchase options from a log entry.
     fn observe(&mut self, entry: &Committed) {
         if entry.group == ROOT_GROUP {
             return;
@@ -243,8 +243,7 @@ impl LogFacts {
                     self.skipped.insert(since_ms, part.at_ms..to_ms);
                 }
             }
-            // A record with purchase options declares a minimum log level (`says_from`), so the others need not be
-            // decoded.
+            // A record with purchase options declares a minimum log level, so the others need not be decoded.
             if record::split(bytes).is_some_and(|(header, _)| header.body_level > 0)
                 && let Ok(request) = record::decode(bytes, &mut scratch)
                 && let Command::PlaceHold(hold) = request.command

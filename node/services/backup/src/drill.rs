@@ -126,7 +126,7 @@ async fn start_and_check(dir: &Path, restored: &Restored) -> anyhow::Result<()> 
             );
             tokio::time::sleep(Duration::from_millis(20)).await;
         }
-        // The restore's report (`mended`) has the expected number of orders for each event.
+        // The restore's report has the expected number of orders for each event.
         for (event, orders) in &restored.carried_over.orders {
             let sale = sales.get(SaleId(*event));
             // At the restore point, the sale was moving between Raft groups. Its data is complete, but only a real node

@@ -125,7 +125,7 @@ fn purchase_obstacle(sale: &Sale, id: OrderId) -> Option<&'static str> {
     let is_plain =
         |source| [FundSource::Partner, FundSource::Payment { order: id }].contains(&source);
     let funds = sale.funds(id);
-    // `case` is the order's after-sale record. A payment has a `deal` if it is for anything but a plain purchase.
+    // A payment has a `deal` if it is for anything but a plain purchase.
     let (record, payment) = (sale.after_sale_record(id), sale.payment(id));
     if funds.len() > 1
         || sale.season(id).is_some()

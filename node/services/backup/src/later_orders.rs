@@ -101,7 +101,7 @@ pub fn keep_events_live(restore: &mut RestoreState, notes: &mut Vec<String>) -> 
                 && let base = unpack(stored)?.export()
                 && base.rules.test_mode
             {
-                // The audit log (`trail`) stays as it was at the restore point.
+                // The audit log stays as it was at the restore point.
                 let mut state = settings_of(last)?;
                 state.audit_log = base.audit_log;
                 // Without its records, a peer's recap would bring test orders back.
@@ -135,8 +135,8 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
     state.feed.epoch = last.feed.epoch;
     state.prices.lists = last.prices.lists;
     state.prices.codes = last.prices.codes;
-    // Of the after-sale state (`office`), keep the newest policy, in force from order 0, and the notification
-    // destinations, with their delivery progress reset.
+    // Of the after-sale state, keep the newest policy, in force from order 0, and the notification destinations, with
+    // their delivery progress reset.
     state.after_sale = last.after_sale.map(|after_sale| {
         let mut header = after_sale.header;
         for position in &mut header.positions {

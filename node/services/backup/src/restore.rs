@@ -147,7 +147,7 @@ pub(crate) async fn restore_into(
         let others = nodes.filter(|it| it.id != node.id && it.state == NodeState::Active);
         Vec::from_iter(others.map(|it| it.id))
     });
-    // The map's `seizure` field lists the old data directories that the restored node fences off.
+    // The map's `fencing` lists the old data directories that the restored node fences off.
     let mut fenced = Vec::new();
     state.map.fencing = Fencing::default();
     if options.fences {

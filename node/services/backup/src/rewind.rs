@@ -6,7 +6,7 @@
 //!
 //! `base` is a value at the restore point, and `last` or `later` is that value at the end of the backup. If its
 //! condition is true, `undone.record_if_changed` reports an undone change to the operator, and `undone.list_and_pause`
-//! also pauses the event. Among the stored fields, `office` is the after-sale state and `desk` is its header.
+//! also pauses the event.
 
 pub mod extensions;
 

@@ -190,7 +190,7 @@ impl Shared {
         let dirs = self.runtime.block_on(self.cluster.incarnations());
         let takeover = Takeover {
             term,
-            // The map records a forced takeover (`seizure`) only when it has finished.
+            // The map records a forced takeover only when it has finished.
             is_unfinished: self.cluster.map().fencing.term < term,
         };
         let claim = Claim::acquire(&self.store, &dirs, takeover)?;

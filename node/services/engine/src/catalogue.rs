@@ -204,7 +204,7 @@ async fn read_summary(
     reader: Option<ReaderIdentity>,
     deadline: Instant,
 ) -> Option<SaleSummary> {
-    // `keeper` locates the sale's leader, and `There` means another node.
+    // `There` means another node.
     match (router.replica(sale), router.leader_location(sale)) {
         (Some(replica), _) if router.has_caught_up(&replica) => {
             let channel = reader.map(|reader| reader.channel);

@@ -592,7 +592,7 @@ pub fn scrub_indexes(
             assigned.group_index(*index).ok_or_else(unread)?,
         );
     }
-    // `stays` has the events' group assignments, and `traces` the log positions of the copies in their former groups.
+    // An assignment's `traces` are the log positions of the copies in their former groups.
     for (event_id, assigned) in &map.assignments {
         if findings.events.get(event_id) != Some(&true) {
             continue;

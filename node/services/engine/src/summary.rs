@@ -160,7 +160,7 @@ fn list_prices(sale: &Sale, offer: &Offer, now_ms: u64) -> Option<(i64, i64)> {
     let rows = rows.filter(|(category, _)| !add_ons.contains(category));
     let offered = rows.flat_map(|(_, row)| list.types.iter().zip(row));
     let offered = offered.filter(|(kind, _)| {
-        // `who` restricts who may buy the type. An `until_ms` of 0 means that it never expires.
+        // An `until_ms` of 0 means that it never expires.
         kind.audience == Default::default() && !(1..=now_ms).contains(&kind.until_ms)
     });
     let prices = offered.filter_map(|(_, price)| *price);

@@ -1,7 +1,7 @@
 //! The data that reports copy out of a sale. It is copied in short reads and processed elsewhere, so that the sale is
 //! not held up.
 //!
-//! An [`Envelope`] is encrypted personal data. An order's *case* is its record of refunds and other after-sale changes.
+//! An [`Envelope`] is encrypted personal data.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -290,7 +290,6 @@ impl OrderFacts {
 
     pub fn type_of(&self, ticket: &TicketFacts) -> &str {
         let kind = || {
-            // `by` is the price list under which the order was priced.
             let types = &self.priced.as_ref()?.price_list.list.types;
             types.get(usize::from(ticket.kind?))
         };

@@ -1,7 +1,6 @@
 //! The columns and rows of the order list and the ticket list.
 //!
-//! In an order's [`PriceWithList`], `by` is the price list that applied, `price.off` lists the discounts, and a `kind` is the
-//! index of a ticket type.
+//! A `kind` is the index of a ticket type.
 
 use onsale_api::text::{id_text, key_text};
 use onsale_domain::price::PricedTicket;

@@ -228,8 +228,8 @@ impl Simulation<'_> {
             if counts.waiting == 0 {
                 break;
             }
-            // The controller returns how many visitors should have been admitted in total. `at_the_desk` counts those
-            // with an unused pass, `used` has the admission times of this tick's buyers, and `busy` is in thousandths.
+            // The controller returns how many visitors should have been admitted in total. `active` counts those with
+            // an unused pass, `used` has the admission times of this tick's buyers, and `busy` is in thousandths.
             let up_to = pace.sample(&LoadSample {
                 at_ms: self.now_ms,
                 waiting: counts.waiting,

@@ -93,7 +93,6 @@ pub struct Summary {
     pub duration_s: f64,
     pub visitors: u64,
     pub admitted: u64,
-    /// Despite its name, this counts the visitors who were admitted out of order.
     #[serde(rename = "admitted_in_sequence")]
     pub admitted_out_of_order: u64,
     pub passes_spent_twice: u64,

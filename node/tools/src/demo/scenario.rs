@@ -422,7 +422,6 @@ impl Scenario {
                 duration_s: round(seconds),
                 visitors: admissions.visitors,
                 admitted: admissions.admitted,
-                // Despite its name, this JSON key counts the visitors who were admitted out of order.
                 admitted_out_of_order: admissions.out_of_order,
                 passes_spent_twice: admissions.passes_spent_twice,
                 join_lost: admissions.join_lost,

@@ -3,7 +3,7 @@
 //! *Staging* validates a row and takes its seats, so that the commit cannot be refused later. An order's seats are
 //! taken by a *pinned* hold, which never expires.
 //!
-//! An order's *case* is its after-sale record. An *envelope* is an encrypted record of personal data.
+//! An *envelope* is an encrypted record of personal data.
 
 use crate::after_sale::{OutboxTopic, ROWS_MAX, TicketIndexKey};
 use crate::bounds::PINNED_MS;

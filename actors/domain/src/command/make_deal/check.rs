@@ -175,7 +175,6 @@ impl Sale {
         self.check_relatives(old)?;
         let funds = self.funds(old);
         check_len(funds.len(), FUNDS_MAX)?;
-        // An order's `heirs` are the exchanges that its payment has funded.
         for record in funding_orders(&funds).filter_map(|order| self.after_sale_record(order)) {
             check_len(record.funded_orders.len(), FUNDED_ORDERS_MAX)?;
         }

@@ -107,7 +107,7 @@ impl Sale {
             let listed = ticket.kind.and_then(list_price);
             listed.is_some_and(|listed| listed > 0)
         });
-        // A ticket that discounts (`off`) made free is not complimentary.
+        // A ticket that discounts made free is not complimentary.
         let is_free = priced.price.total == 0 && priced.price.discounts.is_empty();
         let prices = self.price_list_of(new.version);
         let list = &prices.filter(|_| has_price && is_free)?.list;

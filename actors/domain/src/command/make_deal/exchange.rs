@@ -147,8 +147,8 @@ impl Sale {
                 .inherit_marks(&prior.price, &mut fresh.price, channel);
         }
         let fresh = self.with_goodwill(old, &prior.price, fresh.price);
-        // Choose between the options. `off` lists a price's discounts. An `origin` of 0 means that the old order has
-        // none to share, and option 1 must then be strictly cheaper.
+        // Choose between the options. An `origin` of 0 means that the old order has none to share, and option 1 must
+        // then be strictly cheaper.
         let discount = |price: &Price| sum(price.discounts.iter().map(|it| it.amount));
         let is_better = |carried: &Exchange| {
             if prior.price.origin == 0 {
@@ -250,8 +250,8 @@ impl Sale {
         let beyond_tickets = payable.saturating_sub(old.worth.saturating_sub(old.fee_refund));
         let fees_max = new_fees.max(beyond_tickets).min(payable);
         let credited_fees = old.fee_refund.min(fees_max).max(0);
-        // The old ticket prices pay for the rest. Only what is then left over is subject to the tiers (`ladder`).
-        // Example without fees: exchanging 100 for 60 at a 50% tier credits 60, and refunds 20 of the other 40.
+        // The old ticket prices pay for the rest. Only what is then left over is subject to the tiers. Example without
+        // fees: exchanging 100 for 60 at a 50% tier credits 60, and refunds 20 of the other 40.
         let credit = old.ticket_refund.min(payable.saturating_sub(credited_fees));
         let unused = old.ticket_refund.saturating_sub(credit);
         let refund = self.refund_by_tiers(old, unused, &returns.refund_tiers, at_ms);

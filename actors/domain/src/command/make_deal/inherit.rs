@@ -19,7 +19,7 @@ const RELATIVES_MAX: usize = 1_000;
 
 impl Sale {
     /// Prices the tickets that `old` takes back as a separate order, before any resale below face value. If there are
-    /// discounts (`off`), `origin` identifies the purchase that earned them, so that later orders can share them.
+    /// discounts, `origin` identifies the purchase that earned them, so that later orders can share them.
     pub(crate) fn price_of_returned(&self, old: &Removal) -> Option<PriceWithSections> {
         let priced = self.listed_price_of_order(old.order.id)?;
         let (list, channel) = (&priced.price_list.list, old.order.channel);

@@ -1,7 +1,5 @@
 //! The history of a charge: full or partial refunds, and a dispute.
 //!
-//! In a `Charge`, `later` is this history, `lot` is the disposition, and `failed` is the next refund number.
-//!
 //! `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
 
 mod outside;

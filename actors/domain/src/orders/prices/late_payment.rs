@@ -1,8 +1,7 @@
 //! Restores the price of an expired hold when its payment arrives late.
 //!
-//! A rule's *stock* is what remains of its budget, its uses and its early-bird tier. `Price::off` lists the discounts,
-//! by rule and ticket. `is_had` means that the buyer has reached the rule's per-buyer limit. `planted(..)` enables a
-//! deliberate bug for mutation tests, and is always false in production.
+//! A rule's *stock* is what remains of its budget, its uses and its early-bird tier. `planted(..)` enables a deliberate
+//! bug for mutation tests, and is always false in production.
 
 use super::usage::amount;
 use super::{NewPrice, Prices};

@@ -49,7 +49,7 @@ impl Prices {
             ..rest
         });
         let before = core::mem::replace(slot, Arc::clone(&rest));
-        // Subtract the old price's discounts (`off`) from the usage totals, and add those of the new one.
+        // Subtract the old price's discounts from the usage totals, and add those of the new one.
         self.count(&before, Some(buyer), false);
         self.count(&rest, Some(buyer), true);
         let Some(stored) = self.list(rest.version).cloned() else {

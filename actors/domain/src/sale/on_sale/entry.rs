@@ -19,7 +19,7 @@ impl Sale {
     fn has_rule(&self, ticket: TicketClass<'_>, filter: impl Fn(&EntryRule) -> bool) -> bool {
         let (policy, timetable) = (self.policy(), &self.after_sale.timetable);
         let applies = |rule: &EntryRule| rule.is_for_type(ticket.kind) && filter(rule);
-        // `ways` lists the entry rules. An event without any admits every ticket.
+        // An event without entry rules admits every ticket.
         policy.entry.rules.is_empty()
             || match ticket.section {
                 // Let `seating` reject an unknown section, with a more specific error.

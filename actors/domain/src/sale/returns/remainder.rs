@@ -3,7 +3,7 @@
 //!
 //! An order's *funds* are the amounts that pay for its current tickets, each with its source. If the remaining tickets
 //! lose a discount, they may cost more than those funds, and the tickets that bear the difference are marked
-//! *underpaid*. `Price::off` lists the discounts, and `prorate(a, b, c)` is `a * b / c`.
+//! *underpaid*. `prorate(a, b, c)` is `a * b / c`.
 
 use super::Repricing;
 use crate::after_sale::Fund;

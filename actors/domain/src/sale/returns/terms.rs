@@ -45,7 +45,7 @@ impl Sale {
     }
 
     /// Returns a ticket's refund tiers with their end times (`u64::MAX` for never), and whether booking fees are
-    /// refunded. A *tier* is the share that is refunded until a deadline, and the policy's `ladder` lists them.
+    /// refunded. A *tier* is the share that is refunded until a deadline.
     pub fn refund_terms(&self, ticket: &Ticket) -> (Vec<(u64, RefundTier)>, bool) {
         let policy = self.return_policy(ticket.order);
         if policy.is_final(self.ticket_class(ticket).kind) {

@@ -1,7 +1,7 @@
 //! Parses a policy's entry rules. The time zone is converted to a table of UTC offsets here, so that sales and scanners
 //! need no time zone database.
 //!
-//! `CheckInPolicy::ways` is the list of entry rules. A time or limit of 0 means that it is not set.
+//! A time or limit of 0 means that it is not set.
 
 use jiff::Timestamp;
 use jiff::tz::{Offset, TimeZoneDatabase};

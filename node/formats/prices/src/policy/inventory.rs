@@ -3,7 +3,7 @@
 //!
 //! A *pass* is one ticket for several sections, such as all days of a festival. An add-on (`AddOn`) is sold with
 //! another ticket. A *batch* puts sections on sale for a period or up to a quantity. A *line* is a transport route,
-//! with a section for each *leg* of each coach. `CheckInPolicy::ways` is the list of entry rules.
+//! with a section for each *leg* of each coach.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -33,7 +33,6 @@ const NO_TRADE: &str = "ACQ.TRADE_NOT_EXIST";
 const TTL_MIN_S: u64 = 70;
 
 pub struct Alipay {
-    /// The HTTP transport and clock (`wire`), the webhook URL (`news`) and the return URL for buyers (`back`).
     pub context: AccountContext,
     pub api: String,
     pub app_id: String,

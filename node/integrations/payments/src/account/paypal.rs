@@ -36,7 +36,6 @@ const TOKEN_MARGIN_S: u64 = 60;
 const CURRENCIES: &str = "AUD BRL CAD CHF CNY CZK DKK EUR GBP HKD HUF ILS JPY MXN MYR NOK NZD PHP PLN SEK SGD THB TWD USD";
 
 pub struct Paypal {
-    /// The HTTP transport and clock (`wire`), the webhook URL (`news`) and the return URL for buyers (`back`).
     pub context: AccountContext,
     pub api: String,
     pub merchant_id: String,

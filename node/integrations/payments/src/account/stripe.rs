@@ -36,7 +36,6 @@ const KEYS_MAX: u32 = 4;
 const KEYS_EXHAUSTED: &str = "Stripe has stored a failure for every idempotency key tried";
 
 pub struct Stripe {
-    /// The HTTP transport and clock (`wire`), the webhook URL (`news`) and the return URL for buyers (`back`).
     pub context: AccountContext,
     pub api: String,
     pub secret_key: Secret,

@@ -33,7 +33,6 @@ const HOURS_BACK: u64 = 24;
 const FILE_BYTES_MAX: u64 = 256 << 20;
 
 pub struct Unionpay {
-    /// The HTTP transport and clock (`wire`), the webhook URL (`news`) and the return URL for buyers (`back`).
     pub context: AccountContext,
     pub api: String,
     pub file_api: String,

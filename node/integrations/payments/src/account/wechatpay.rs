@@ -29,7 +29,6 @@ const TRADES: &str = "/v3/pay/transactions/out-trade-no";
 const REFUNDS: &str = "/v3/refund/domestic/refunds";
 
 pub struct Wechatpay {
-    /// The HTTP transport and clock (`wire`), the webhook URL (`news`) and the return URL for buyers (`back`).
     pub context: AccountContext,
     pub api: String,
     pub merchant_id: String,

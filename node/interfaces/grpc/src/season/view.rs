@@ -1,7 +1,7 @@
 //! Converts a season ticket and its refusals to the messages and statuses of the partner API.
 //!
-//! A season ticket is bought or cancelled in all its events by a *round* of two-phase commit. `SeasonStatus` is the last
-//! decided state, and `Stage::AtRest` means that no round is in progress.
+//! A season ticket is bought or cancelled in all its events by a *round* of two-phase commit. `SeasonStatus` is the
+//! last decided state, and `Stage::Settled` means that no round is in progress.
 
 use onsale_domain::rejection::{Packed, Rejection};
 use onsale_domain::season::{Refusal, Season, SeasonStatus, Stage, Terms};

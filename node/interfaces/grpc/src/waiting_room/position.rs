@@ -1,7 +1,7 @@
 //! Builds the queue position (`Place`) that a visitor sees: their phase, the estimated wait, and whether the remaining
 //! tickets are likely to last.
 //!
-//! In a room's `census`, `released` counts all visitors admitted so far, and `at_the_desk` those still checking out.
+//! In a room's `census`, `released` counts all visitors admitted so far, and `active` those still checking out.
 
 use onsale_actors::sale::RoomView;
 use onsale_domain::ids::PartnerId;

@@ -37,7 +37,6 @@ impl Admin {
         let types = list.types.iter().map(|kind| TariffType {
             ticket_type: kind.id.clone(),
             names: kind.names.iter().cloned().collect(),
-            // `who` holds the conditions on who may buy the type.
             restricted: kind.audience != Default::default(),
         });
         Ok(Tariff {

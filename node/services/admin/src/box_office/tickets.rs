@@ -133,7 +133,6 @@ fn verify(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<ValidTi
         ticket.map_err(|reason| onsale_api::rejection::explanation(reason).into_owned())?;
     let current = TicketId::from(&ticket);
     if current != payload.ticket {
-        // `print` is a fingerprint of the order's ID.
         let reissued = "the ticket was reissued, so this code is no longer valid";
         let order_lost = "the ticket's order no longer has this number: it was lost in a restore, or a test sale was reset";
         let is_same_order = current.fingerprint == payload.ticket.fingerprint;

@@ -125,7 +125,6 @@ impl Admin {
     }
 
     pub fn view(&self, sale: &SaleEntry) -> responses::EventEntry {
-        // `stays` holds each event's group assignment, including any move in progress.
         let moving = self
             .map()
             .assignments

@@ -1,8 +1,8 @@
 //! Describes payments and the state of their refunds to staff.
 //!
-//! A payment has one charge each time money was collected, and a charge's `lot` says what the money is for. A refund
-//! that the provider refuses is *delayed* if it will be retried, and *stopped* if staff must act. *Outside* refunds
-//! were made in the provider's dashboard or by bank transfer.
+//! A payment has one charge each time money was collected. A refund that the provider refuses is *delayed* if it will
+//! be retried, and *stopped* if staff must act. *Outside* refunds were made in the provider's dashboard or by bank
+//! transfer.
 
 use onsale_api::responses::{self, OtherRefund, RefusedRefund};
 use onsale_api::text::id_text;

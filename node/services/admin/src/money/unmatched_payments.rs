@@ -1,6 +1,6 @@
 //! Records and refunds payments for unknown events, such as events that were deleted or lost in a restore.
 //!
-//! No sale can hold these unmatched charges, so the cluster map stores them, under the name `strays`.
+//! No sale can hold these unmatched charges, so the cluster map stores them.
 
 use std::collections::BTreeMap;
 

@@ -1,7 +1,7 @@
 //! Searches and exports the audit logs, and signs their checkpoints.
 //!
 //! The cluster and each event have audit logs, which the API calls *trails*. A checkpoint first records the Merkle tree
-//! head (*seal*) of each event's log in the cluster's log, and then signs the head of that.
+//! head of each event's log in the cluster's log, and then signs the head of that.
 //!
 //! Each group's leader answers for the logs in its group, and the node that was called merges the answers. If one group
 //! cannot answer, the whole request fails.

@@ -52,8 +52,7 @@ impl Admin {
         Err(Problem::new(Reason::UnknownNode, format!("there is no node {node_id}")).into())
     }
 
-    /// Lists the nodes. `lost_folder` marks a node that has lost its data directory, and `fatal_zones` are the zones
-    /// whose failure would cost a group its majority.
+    /// Lists the nodes. `fatal_zones` are the zones whose failure would cost a group its majority.
     pub fn list_nodes(&self) -> NodeList {
         let cluster = &self.parts.cluster;
         let map = cluster.map();

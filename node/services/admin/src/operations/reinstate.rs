@@ -29,7 +29,7 @@ use crate::seats::with_seat_name;
 const TOKEN_TTL_MS: u64 = 60_000;
 
 impl Admin {
-    /// Brings an order to `lost.told`, the last state that was acknowledged to its partner.
+    /// Brings an order to the last state that was acknowledged to its partner.
     pub async fn reinstate(
         &self,
         event_id: u64,

@@ -1,8 +1,7 @@
 //! Shows the effect of unsaved terms on an example order, using the code that prices, refunds and admits real orders.
 //!
-//! *Terms* are an event's price list, policy and sales window. In the policy, a *way* is an entry rule, and the
-//! `ladder` is the list of refund tiers. A `TicketClass` is the ticket being scanned, and an `EntryViolation` is a reason to
-//! refuse it.
+//! *Terms* are an event's price list, policy and sales window. A `TicketClass` is the ticket being scanned, and an
+//! `EntryViolation` is a reason to refuse it.
 
 use std::sync::Arc;
 

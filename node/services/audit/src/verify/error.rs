@@ -1,5 +1,5 @@
-//! The ways in which an audit export can fail verification. `log` is the name of an audit log. Names from the file
-//! are quoted and escaped, because a forger may have chosen them.
+//! The ways in which an audit export can fail verification. Names from the file are quoted and escaped, because a
+//! forger may have chosen them.
 
 use crate::export::FIRST_LINE;
 use crate::note::NoteError;

@@ -3,8 +3,6 @@
 //! [`Versions`] has the three sides of the merge: `base` (the restore point), `recorded` (the end of the backup) and
 //! `current`. Orders refer to price lists and personal data by number. A number with the `FOREIGN` bit exists only in
 //! the recorded state, so its item is copied and renumbered.
-//!
-//! In a stored state, `office` is the after-sale data, and its `desk` has the settings and counters.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -307,8 +305,8 @@ fn put_unsent_notifications(
     let base = versions.base.state.after_sale.as_ref();
     let base_len = base.map_or(0, |it| it.outbox.len());
     let positions = &recorded.header.positions;
-    // `news` is the outbox, with sequence numbers from 1. An entry is unsent if the slowest destination has not reached
-    // it, or any destination has it as failed or retrying.
+    // The outbox has sequence numbers from 1. An entry is unsent if the slowest destination has not reached it, or any
+    // destination has it as failed or retrying.
     let sent = positions.iter().map(|it| it.next as usize).min();
     let sent = sent.unwrap_or(usize::MAX);
     let undelivered: BTreeSet<usize> = positions
@@ -356,7 +354,7 @@ fn put_lists(
     let group_deadlines = recorded.group_deadlines.iter();
     let group_deadlines = group_deadlines.filter(|(_, id)| new.contains(id));
     merged.group_deadlines.extend(group_deadlines);
-    // The first `gathered` deadlines of group purchases are already processed, so only the rest are sorted.
+    // Sort only the deadlines of group purchases that are not processed yet.
     merged.group_deadlines[merged.header.processed_group_deadlines as usize..]
         .sort_by_key(|(until_ms, _)| *until_ms);
 

@@ -89,8 +89,8 @@ fn links(record: &Record, base: &Record, has_vouchers: bool) -> Vec<Link> {
     let holds = record.hold.iter().chain(&base.hold);
     links.extend(holds.map(|(hold, _)| Link::Hold(hold.id)));
     links.extend(record.order.iter().map(|(_, order)| Link::Hold(order.hold)));
-    // The after-sale record (`case`) names the orders that its tickets went to or came from, the sellers in a resale,
-    // the payments that fund it, and its group purchase (`gathering`).
+    // The after-sale record names the orders that its tickets went to or came from, the sellers in a resale, the
+    // payments that fund it, and its group purchase.
     for after_sale in record.after_sale.iter().chain(&base.after_sale) {
         links.extend(
             after_sale

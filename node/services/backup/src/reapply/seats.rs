@@ -86,7 +86,7 @@ pub fn rebuild_planes(state: &mut SaleState) {
             occupy(&mut planes, run, is_sold);
         }
     }
-    // After-sale records (`cases`) can occupy further places, which count as sold.
+    // After-sale records can occupy further places, which count as sold.
     let records = state.after_sale.iter().flat_map(|it| &it.records);
     for run in records.flat_map(|(_, record)| record.occupied()) {
         occupy(&mut planes, run, true);

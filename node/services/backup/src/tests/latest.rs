@@ -35,7 +35,7 @@ async fn newest_copy_of_a_moved_event_wins_regardless_of_the_map() {
         moving,
         ..Assignment::default()
     };
-    // The map's assignments (`stays`) still show the event being copied from group 1 to group 2.
+    // The map's assignments still show the event being copied from group 1 to group 2.
     state
         .map
         .assignments

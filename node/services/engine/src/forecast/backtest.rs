@@ -144,8 +144,8 @@ fn with_waiting_room(seed: u64) -> Replay {
     let mut arrivals: BTreeMap<u64, Vec<u64>> = BTreeMap::new();
     let mut expiries: BTreeMap<u64, u64> = BTreeMap::new();
     let (mut queue, mut used) = (VecDeque::new(), Vec::new());
-    // The controller's input. `at_the_desk` counts admitted visitors who have not used their pass yet, and `released`
-    // all who were ever admitted.
+    // The controller's input. `active` counts admitted visitors who have not used their pass yet, and `released` all
+    // who were ever admitted.
     let mut load = LoadSample {
         waiting: u64::from(u32::MAX),
         ..LoadSample::default()

@@ -74,7 +74,7 @@ impl ToRecord for ChangeHoldRequest {
         } else if !self.codes.is_empty() || !self.member.is_empty() || self.trip.is_some() {
             violations.add("lines", "must list the hold's tickets if codes, member or trip is set. GetHold returns them");
         }
-        // The pricing options (`wishes`) are those of a new hold, so reuse its parser.
+        // The pricing options are those of a new hold, so reuse its parser.
         let contents = PlaceHoldRequest {
             lines: self.lines.clone(),
             codes: self.codes.clone(),

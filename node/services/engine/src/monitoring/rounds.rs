@@ -120,7 +120,7 @@ async fn poll_once(
             }
         }
     }
-    // Payments for unknown events (`strays`) are in the cluster map, so only the root group's leader counts them.
+    // Payments for unknown events are in the cluster map, so only the root group's leader counts them.
     if source.cluster.leader(ROOT_GROUP) == Some(source.cluster.node_id()) {
         totals.add_unmatched(source.cluster.map().unmatched_payments.len());
     }

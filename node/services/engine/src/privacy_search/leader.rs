@@ -30,7 +30,7 @@ pub(super) async fn fetch(
 ) -> Result<FindEnvelopesResponse, SearchFailure> {
     let attempts = async {
         loop {
-            // `keeper` locates the event's leader. `None` means retry: only a wrong master key is a final error.
+            // `None` means retry: only a wrong master key is a final error.
             let page = match router.leader_location(SaleId(request.event_id)) {
                 LeaderLocation::Here => fetch_local(router, request.clone()).await,
                 LeaderLocation::There(channel) => match VaultServiceClient::new(channel)

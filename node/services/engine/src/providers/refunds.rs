@@ -167,7 +167,7 @@ impl Provider {
         });
 
         // `pay_rest` may have completed a full refund under later numbers, which the sale does not know. If one of
-        // those fails, report the failure under the sale's own number, which is its count of `failed` refunds.
+        // those fails, report the failure under the sale's own number, `next_refund_number`.
         let Some(recorded) = recorded else {
             return;
         };

@@ -245,7 +245,7 @@ impl Providers {
         match (map.payment_accounts.get(name), organiser) {
             (Some(account), _) if account.kind == stored::PLATFORM => false,
             (Some(account), Some(organiser)) => account.organiser == organiser,
-            // The event is unknown, so the payment would join the cluster's unmatched payments (`strays`).
+            // The event is unknown, so the payment would join the cluster's unmatched payments.
             (Some(_), None) => {
                 map.unmatched_payments
                     .keys()

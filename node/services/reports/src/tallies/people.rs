@@ -41,7 +41,7 @@ impl Tally for Funnel {
     fn rows(&mut self, event: &EventFacts) -> Vec<Row> {
         let mut stages = Vec::new();
         if let Some(room) = &event.census {
-            // `released` counts all admitted visitors, and `at_the_desk` those whose pass is still unused.
+            // `released` counts all admitted visitors, and `active` those whose pass is still unused.
             let unused = room.active + room.expired;
             stages.push(("joined", room.joined));
             stages.push(("admitted", room.released));

@@ -46,7 +46,8 @@ impl Footprint {
                 let fields = person.non_empty_fields::<Vec<_>>().into_iter();
                 texts.extend(fields.map(|(_, text)| text.into_bytes()));
                 keys.extend([unwrap_key(&secret, event, &envelope.key), envelope.key]);
-                // `tags` are the search hashes, `print` is the hash of the contents, and `sealed` is the ciphertext.
+                // `tags` are the search hashes, `fingerprint` is the hash of the contents, and `sealed` is the
+                // ciphertext.
                 let tags = envelope.tags.all().chain([envelope.fingerprint]);
                 derived.extend(tags.map(|tag| tag.to_bytes()).chain([envelope.sealed]));
             }

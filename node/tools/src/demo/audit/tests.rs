@@ -110,7 +110,6 @@ fn valid_sale_passes() {
     assert_eq!(findings.faults, Vec::<String>::new());
     assert_eq!((findings.oversold, findings.lost_orders), (0, 0));
     assert!(findings.replicas_agree);
-    // `untold_orders` counts stored orders that were never confirmed to a buyer.
     assert_eq!((findings.seats_sold, findings.unconfirmed_orders), (6, 0));
     assert_eq!((findings.applied_index, findings.digest), (40, 0xd16e57));
 }

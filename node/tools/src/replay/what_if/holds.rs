@@ -1,8 +1,8 @@
 //! Simulates requests for seats. People repeat what they did in the real sale. If the log does not show that, they copy
 //! a *stand-in*: a similar person whose behaviour is known.
 //!
-//! A recorded *purchase* has `tries` (requests for seats), and a `grant` if the last one got a hold. A request's
-//! `wishes` are its purchase options, such as a price limit. `guesses` counts the assumptions made, for the report.
+//! A recorded *purchase* has `tries` (requests for seats), and a `grant` if the last one got a hold. `guesses` counts
+//! the assumptions made, for the report.
 
 use onsale_actors::codec::command::Scratch;
 use onsale_domain::command::{Command, PlaceHold, Request};

@@ -75,7 +75,6 @@ impl OutsideRefunds {
 
 impl Charge {
     pub fn outside_refunds(&self) -> &OutsideRefunds {
-        // `later` is the charge's history of refunds and disputes.
         let outside = self.history.as_ref().and_then(|it| it.outside.as_deref());
         outside.unwrap_or(&NONE)
     }
@@ -179,7 +178,7 @@ impl Charge {
             .saturating_sub(self.outside_refunds().offset)
     }
 
-    /// Returns the unrefunded amount of a charge whose disposition (`lot`) is unmatched, unless a dispute took it.
+    /// Returns the unrefunded amount of a charge whose disposition is unmatched, unless a dispute took it.
     pub fn unmatched(&self) -> i64 {
         if self.disposition != ChargeDisposition::Unmatched || self.is_lost() {
             return 0;
@@ -200,7 +199,6 @@ impl Charge {
 
     /// Stops asking for a refund. Its number is never used again, so the amount under a number never changes.
     pub(super) fn withdraw(&mut self, refund: Refund) {
-        // Despite its name, `failed` is the next refund number.
         self.next_refund_number = self.next_refund_number.max(refund.number.saturating_add(1));
         self.take_stop(refund.number);
         self.remove_part(refund.number);

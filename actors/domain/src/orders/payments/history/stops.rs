@@ -27,7 +27,6 @@ stored!(RefundStop: number reason request_id at_ms is_temporary has_timed_out);
 
 impl Charge {
     fn stop_of(&self, refund: &Refund) -> Option<&RefundStop> {
-        // `later` is the charge's history of refunds and disputes.
         let mut stops = self.history.as_ref()?.stops.iter();
         stops.find(|it| it.number == refund.number && !refund.is_done)
     }
@@ -97,7 +96,6 @@ impl Charge {
     }
 
     pub(super) fn add_stopped_refund(&mut self, amount: i64, reason: &str, at_ms: u64) {
-        // Despite its name, `failed` is the number that the next refund gets.
         let number = self.next_refund_number;
         self.schedule_partial_refund(amount, at_ms);
         self.stop(RefundStop {

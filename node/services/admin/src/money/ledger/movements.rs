@@ -74,8 +74,7 @@ impl Collector {
                 (order.id, FundSource::Partner, reference, movements)
             }
         };
-        // After an exchange, the money pays for the tickets of the new orders. The order's `case`, its record of
-        // refunds and exchanges, lists them as `heirs`.
+        // After an exchange, the money pays for the tickets of the new orders.
         let successors = sale
             .after_sale_record(id)
             .into_iter()

@@ -130,7 +130,7 @@ pub(super) async fn usage(
         })
         .await?;
     let usages = || results.iter().filter_map(|it| it.usage.get(&account.name));
-    // `strays` holds the unmatched payments for events that no longer exist.
+    // The map holds the unmatched payments for events that no longer exist.
     let unmatched_payments = map.unmatched_payments.keys();
     let unmatched = unmatched_payments
         .filter(|id| id.provider == account.name)

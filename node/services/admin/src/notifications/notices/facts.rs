@@ -483,8 +483,8 @@ fn arrival_ms(sale: &Sale, ticket: &Ticket) -> Option<u64> {
 }
 
 fn purchase_occasion(sale: &Sale, order: &Order) -> Occasion {
-    // An order's `case` is its record of refunds and exchanges. Only exchanges and resales set `chosen_at_ms` in it. An
-    // exchange inherits that time from the old order, so it precedes the new order.
+    // Only exchanges and resales set `chosen_at_ms`. An exchange inherits that time from the old order, so it precedes
+    // the new order.
     match sale
         .after_sale_record(order.id)
         .and_then(|record| record.chosen_at_ms)

@@ -114,8 +114,7 @@ impl Admin {
         event_id: u64,
         lost: &LostOperation,
     ) -> Answer<Vec<Block>> {
-        // `told` is the lost operation that was acknowledged to the partner. Only the last two kinds, `Confirmed` and
-        // `ConfirmedAndCancelled`, create an order and so need seats.
+        // Only `Confirmed` and `ConfirmedAndCancelled` create an order and so need seats.
         if lost.acknowledged < Acknowledged::Confirmed {
             return Ok(Vec::new());
         }

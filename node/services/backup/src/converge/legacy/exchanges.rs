@@ -5,7 +5,7 @@
 //! terms, so the other two can be repeated. Without it the new seats are unknown, and the exchange can only be listed.
 //!
 //! The domain calls an exchange a *rebooking*. The old event *agrees* by taking its tickets back, which it records as a
-//! `Reversal` in the order's after-sale history (its `case`). `old` and `new` are pairs of an event and an order.
+//! `Reversal` in the order's after-sale history. `old` and `new` are pairs of an event and an order.
 
 use std::collections::{BTreeMap, BTreeSet};
 
