@@ -39,22 +39,24 @@ class Wording(unittest.TestCase):
         ]:
             self.assertEqual(list(wording.problems(path, content)), [f'{path}:2: write "directory", not "folder"'])
 
-    def test_released_names_code_and_ordinary_words_pass(self):
+    def test_wire_names_code_and_ordinary_words_pass(self):
         for path, content in [
             ("docs/a.md", "`folder`, --news, FolderLost, folder-lost.md, tls.folder; a clerk recommends the till"),
-            ("node/a.rs", '// The `folder`\nlet keyboard = format!("in {folder}", get("folder"), args.folder);'),
+            ("node/a.rs", '// The `folder`\nlet keyboard = format!("in {folder}", get("folder"), Byline::default());'),
             ("docs/a.md", "The buyer is told."),
         ]:
             self.assertEqual(list(wording.problems(path, content)), [])
 
-    def test_comments_and_new_identifiers_are_checked(self):
+    def test_comments_and_identifiers_are_checked(self):
         for path, content in [
             ("node/tests/a.rs", "/// What the node has told."),
             ("node/a.rs", "pub struct SpareFolder;"),
             ("node/a.rs", "let (count, mut told) = call();"),
             ("node/a.rs", "fn open(id: u64, folder: &Path) {}"),
             ("node/a.rs", "struct A { id: u8, told: u8 }"),
+            ("node/a.rs", "pub struct A { pub folder: PathBuf }"),
             ("node/a.rs", "call().map(|told| 1)"),
+            ("node/a.rs", "let byline = Byline::default();"),
             ("node/a.js", "/* Starts anew. */"),
             ("node/a.mjs", "const userWishes = 1;"),
             (".ci/a.py", "TOLD_LIMIT = 1"),

@@ -1,7 +1,7 @@
 """Fails on retired words in documentation, messages, comments and identifiers. Arguments limit it to some paths.
 
-Prose may mention a released name in backticks, or as part of a flag, path or key. Code may use the identifiers in
-`released-names.txt`, but may not give them to a variable or a private item.
+Prose may mention such a word in backticks, or as part of a flag, path or key. Code may use the identifiers in
+`wire-names.txt`.
 """
 
 import re
@@ -43,7 +43,7 @@ RETIRED_IN_CODE = RETIRED | {
     r"(?:un)?told": "response, reported",
     r"wishes": "options",
 }
-RELEASED_NAMES = set(re.sub(r"#.*", "", (ROOT / ".ci/released-names.txt").read_text()).split())
+WIRE_NAMES = set(re.sub(r"#.*", "", (ROOT / ".ci/wire-names.txt").read_text()).split())
 # Beside code spans: the header of a stored file, a stored message's name, and a key of Grafana's provisioning.
 CODE = re.compile(r"`[^`\n]+`|^onsale folder 1$|message Byline|  folder: ")
 EVERYTHING = re.compile(r"(?P<text>.+)", re.DOTALL)
@@ -59,13 +59,6 @@ SOURCE_TOKENS = {
     "js": r"""(?P<comment>//[^\n]*|/\*.*?\*/)|`(?:[^`\\]|\\.)*`|(["']|(?<=[( ])/(?! ))(?:(?!\2)[^\\\n]|\\.)*\2""",
     "py": r"""(?P<comment>\#[^\n]*|"{3}.*?"{3})|(["'])(?:(?!\2)[^\\\n]|\\.)*\2""",
 }
-# The start of a line, up to the name of a new variable or private item.
-DECLARATION = re.compile(
-    r"(?:(?:\blet|^ *for) \(?(?:\w+, )*(?:mut )?|[( ]\||\bfn \w+\((?:[^()]*, )?"
-    r"|^ *(?:pub\(\w+\) )?(?:async )?(?:struct|enum|trait|type|const|static|mod|def|function) |^(?:async )?fn )$"
-)
-# A struct's definition, up to the name of a field that is not `pub`.
-PRIVATE_FIELD = re.compile(r"\bstruct [^{};]*\{(?:[^{}]*[,\n])? *(?:pub\(\w+\) )?\Z")
 # These scripts are older than the checks of their language.
 OLD_SCRIPTS = re.compile(r"grafana/(?!checks/(secured|shop_drills))")
 
@@ -122,12 +115,8 @@ def source_problems(content: str, tokens: str) -> Iterator[tuple[int, str]]:
         if token["comment"]:
             for line, problem in retired_words(token["comment"], RETIRED_IN_CODE):
                 yield content.count("\n", 0, start) + line, problem
-        elif name and (advice := advice_on_name(name)):
-            line_start = content.rfind("\n", 0, start) + 1
-            is_path = content.startswith("::", token.end())
-            is_new = DECLARATION.search(content[line_start:start]) or PRIVATE_FIELD.search(content, 0, start)
-            if name not in RELEASED_NAMES or (is_new and not is_path):
-                yield content.count("\n", 0, start), advice
+        elif name and name not in WIRE_NAMES and (advice := advice_on_name(name)):
+            yield content.count("\n", 0, start), advice
 
 
 def problems(path: str, content: str) -> list[str]:

@@ -16,7 +16,7 @@ def onsale(drill: Any, *words: str) -> None:
 
 def backup_fails(drill: Any) -> None:
     """Takes the store away from a three-day-old backup that has had no drill: BackupUndrilled, BackupBehind."""
-    place, away = drill.folder / "backup", drill.folder / "away"
+    place, away = drill.directory / "backup", drill.directory / "away"
     claim = place / "cluster"
     for node in 1, 2, 3:
         drill.set(node, backup__to=f'"{place}"')

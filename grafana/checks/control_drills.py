@@ -53,7 +53,7 @@ def receiver_down(drill: Drill) -> None:
         for node in 1, 2, 3:
             drill.set(node, post__destinations=destinations, post__inside="['127.0.0.1']")
             drill.again(node)
-        policy = drill.folder / "policy.toml"
+        policy = drill.directory / "policy.toml"
         policy.write_text('notifications = "shop"\n')
         drill.wait(60, "the policy is set", lambda: drill.ctl("policy", "set", drill.event, str(policy)) is not None)
         drill.resume()

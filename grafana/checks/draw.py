@@ -23,7 +23,7 @@ def is_here():
     return True
 
 
-def draw(ask, began, ended, folder):
+def draw(ask, began, ended, directory):
     """`ask` executes an expression over the time; the pictures' files."""
     import matplotlib
 
@@ -51,7 +51,7 @@ def draw(ask, began, ended, folder):
             else:
                 lines(axes, panel, found, moments, began, ended)
             axes.set_title(panel["title"], fontsize=9, loc="left")
-        file = folder / (name.removesuffix(".json") + ".png")
+        file = directory / (name.removesuffix(".json") + ".png")
         figure.savefig(file, dpi=80)
         pyplot.close(figure)
         files.append(file)

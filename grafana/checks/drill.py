@@ -1,5 +1,5 @@
 """A cluster that is selling, beside a Prometheus with our alarms, on which faults are caused: what
-`grafana/runbooks/try` does its drills on. Three processes on loopback, a folder of their own."""
+`grafana/runbooks/try` does its drills on. Three processes on loopback, a directory of their own."""
 
 import ctypes
 import json
@@ -28,9 +28,9 @@ class Drill:
                  say=print):
         self.onsale, self.name, self.begun, self.tell = Path(onsale).resolve(), name, time.monotonic(), say
         self.slow = slow
-        self.folder = Path(tempfile.mkdtemp(prefix=f"onsale-drill-{name}-"))
-        self.data = self.folder / "nodes"
-        self.words = (self.folder / "demo.log").open("w+")
+        self.directory = Path(tempfile.mkdtemp(prefix=f"onsale-drill-{name}-"))
+        self.data = self.directory / "nodes"
+        self.words = (self.directory / "demo.log").open("w+")
         self.started, self.mounts, self.slowed, self.prometheus = {}, [], {}, None
         demo = ["demo", "--keep", "--kills", "0", "--seats", str(seats), "--visitors", str(visitors),
                 "--seconds", str(seconds)]
@@ -50,7 +50,7 @@ class Drill:
             self.configs = self.wait(60, "the nodes start", self.read_configs)
             self.http = [config["node"]["http_address"] for config in self.configs]
             self.key = self.configs[0]["http"]["operator_key"]
-            self.prometheus = Prometheus(self.http, self.folder)
+            self.prometheus = Prometheus(self.http, self.directory)
             self.prometheus.wait_until_up()
             self.event = self.wait(120, "the sale opens", self.read_event)
         except BaseException:
@@ -72,7 +72,7 @@ class Drill:
         self.words.close()
         for mount in self.mounts:
             subprocess.run(["umount", "--lazy", mount], check=False)
-        shutil.rmtree(self.folder, ignore_errors=True)
+        shutil.rmtree(self.directory, ignore_errors=True)
         if self.net_before is not None:
             in_net("setns", self.net_before, CLONE_NEWNET)
             os.close(self.net_before)
@@ -183,7 +183,7 @@ class Drill:
 
     def start(self, node, env=(), program=None):
         self.say(f"$ onsale serve --config node-{node}.toml")
-        log = (self.folder / f"again-{node}.log").open("a")
+        log = (self.directory / f"again-{node}.log").open("a")
         self.started[node] = subprocess.Popen(
             [program or self.onsale, "serve", "--config", self.data / f"node-{node}.toml"],
             stdout=log, stderr=log, stdin=subprocess.DEVNULL, env=os.environ | dict(env),
@@ -271,7 +271,7 @@ class Drill:
         body = b"\x08" + varint(int(event))
         for visitor in range(1, visitors + 1):
             body += b"\x12\x10" + visitor.to_bytes(16, "big")
-        file = self.folder / "visitors"
+        file = self.directory / "visitors"
         file.write_bytes(b"\0" + len(body).to_bytes(4, "big") + body)
         address = self.configs[0]["node"]["partner_address"]
         done = subprocess.run(
@@ -283,18 +283,18 @@ class Drill:
         self.say(f"{visitors} visitors joined the waiting room of event {event}")
 
     def small_disk(self, node, mib):
-        """The node's folder on a disk of its own; the node is stopped and started for it."""
+        """The node's directory on a disk of its own; the node is stopped and started for it."""
         self.stop(node)
-        folder, aside = self.data / f"node-{node}", self.folder / "aside"
-        folder.rename(aside)
-        folder.mkdir()
-        subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={mib}m", "drill", folder], check=True)
-        self.mounts.append(folder)
-        shutil.copytree(aside, folder, dirs_exist_ok=True)
+        directory, aside = self.data / f"node-{node}", self.directory / "aside"
+        directory.rename(aside)
+        directory.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", f"size={mib}m", "drill", directory], check=True)
+        self.mounts.append(directory)
+        shutil.copytree(aside, directory, dirs_exist_ok=True)
         shutil.rmtree(aside)
         self.say(f"node {node} has a disk of {mib} MiB")
         self.start(node)
-        return folder
+        return directory
 
     # What is seen.
 

@@ -187,19 +187,19 @@ def partners_silent(drill):
 
 def disk_filling(drill):
     """Fills most of a disk with another file: DiskFilling, DiskNearlyFull."""
-    folder = drill.small_disk(2, 800)
+    directory = drill.small_disk(2, 800)
     drill.wait(60, "all nodes are ready", drill.is_ready)
-    room = os.statvfs(folder)
-    fill(drill, folder / "else", room.f_bavail * room.f_frsize - int(0.12 * room.f_blocks * room.f_frsize))
+    room = os.statvfs(directory)
+    fill(drill, directory / "else", room.f_bavail * room.f_frsize - int(0.12 * room.f_blocks * room.f_frsize))
     drill.until_burns("DiskFilling", "DiskNearlyFull", seconds=420, node=2)
     drill.show("onsale_node_disk_free_bytes / onsale_node_disk_bytes")
     for group in ("0", drill.group()[0]):
         drill.ctl("groups", "snapshot", group, node=2)
     drill.stop(2)
-    shell(drill, f"rm -rf {folder}/index")
+    shell(drill, f"rm -rf {directory}/index")
     drill.start(2)
     drill.until("onsale_index_sales_missing", lambda missing: missing == 0)
-    shell(drill, f"rm {folder}/else")
+    shell(drill, f"rm {directory}/else")
     drill.until_over("DiskFilling", "DiskNearlyFull", node=2)
 
 
@@ -207,10 +207,10 @@ def disk_full(drill):
     """Fills a follower's disk completely under load: DiskFull."""
     _, leader = drill.group()
     follower = 1 + leader % 3
-    folder = drill.small_disk(follower, 800)
+    directory = drill.small_disk(follower, 800)
     drill.wait(60, "all nodes are ready", drill.is_ready)
-    room = os.statvfs(folder)
-    fill(drill, folder / "else", room.f_blocks * room.f_frsize)
+    room = os.statvfs(directory)
+    fill(drill, directory / "else", room.f_blocks * room.f_frsize)
     drill.until_burns("DiskFull", seconds=400)
     drill.show("onsale_log_disk_full")
     drill.show("onsale_node_ready")
@@ -218,7 +218,7 @@ def disk_full(drill):
     drill.others()
     drill.lives(follower, 180)
     drill.show("onsale_log_disk_full")
-    shell(drill, f"rm {folder}/else")
+    shell(drill, f"rm {directory}/else")
     drill.until_over("DiskFull")
     drill.show("onsale_log_disk_full")
 

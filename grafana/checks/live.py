@@ -27,20 +27,20 @@ INTERVAL = "15s"
 class Sale:
     """`onsale demo --keep`, until it is stopped."""
 
-    def __init__(self, onsale, folder):
-        self.folder = folder / "nodes"
-        self.report = folder / "report.json"
-        self.words = (folder / "demo.log").open("w+")
+    def __init__(self, onsale, directory):
+        self.directory = directory / "nodes"
+        self.report = directory / "report.json"
+        self.words = (directory / "demo.log").open("w+")
         self.process = subprocess.Popen(
             [onsale, "demo", "--keep", "--seats", "7500", "--visitors", "12000", "--seconds", "500",
-             "--data", str(self.folder), "--json", str(self.report)],
+             "--data", str(self.directory), "--json", str(self.report)],
             stdout=self.words, stderr=self.words, stdin=subprocess.DEVNULL,
         )
 
     def addresses(self):
         until = time.monotonic() + 60
         while time.monotonic() < until:
-            files = sorted(self.folder.glob("node-*.toml"))
+            files = sorted(self.directory.glob("node-*.toml"))
             if len(files) == NODES:
                 try:
                     return [tomllib.loads(file.read_text())["node"]["http_address"] for file in files]
@@ -75,19 +75,19 @@ class Sale:
 class Prometheus:
     """Scrapes some nodes every second with our rules."""
 
-    def __init__(self, addresses, folder, *jobs):
+    def __init__(self, addresses, directory, *jobs):
         with socket.socket() as free:
             free.bind(("127.0.0.1", 0))
             self.address = f"127.0.0.1:{free.getsockname()[1]}"
-        config = folder / "prometheus.yaml"
+        config = directory / "prometheus.yaml"
         config.write_text(json.dumps({
             "global": {"scrape_interval": "1s", "evaluation_interval": "1s"},
             "rule_files": [str(GRAFANA / "alerts" / "*.yaml")],
             "scrape_configs": [{"job_name": "onsale", "static_configs": [{"targets": addresses}]}, *jobs],
         }))
-        self.words = (folder / "prometheus.log").open("w")
+        self.words = (directory / "prometheus.log").open("w")
         self.process = subprocess.Popen(
-            ["prometheus", f"--config.file={config}", f"--storage.tsdb.path={folder / 'tsdb'}",
+            ["prometheus", f"--config.file={config}", f"--storage.tsdb.path={directory / 'tsdb'}",
              f"--web.listen-address={self.address}", f"--web.external-url=http://{self.address}",
              f"--web.user-assets={expressions.RUNBOOKS}"],
             stdout=self.words, stderr=self.words,
@@ -194,14 +194,14 @@ def reason(expression):
 
 def run(onsale, pictures=None):
     """The text of a node's metrics after the sale, and what became of each expression. Where `pictures` is
-    a folder, the boards are drawn there."""
-    folder = Path(tempfile.mkdtemp(prefix="onsale-grafana-"))
+    a directory, the boards are drawn there."""
+    directory = Path(tempfile.mkdtemp(prefix="onsale-grafana-"))
     sale = prometheus = secured = None
     try:
-        secured = SecuredNode(onsale, folder)
-        sale = Sale(onsale, folder)
+        secured = SecuredNode(onsale, directory)
+        sale = Sale(onsale, directory)
         addresses = sale.addresses()
-        prometheus = Prometheus(addresses, folder, secured.job())
+        prometheus = Prometheus(addresses, directory, secured.job())
         prometheus.wait_until_up()
         begun = time.time()
         sale.wait()
@@ -221,4 +221,4 @@ def run(onsale, pictures=None):
         for part in (prometheus, sale, secured):
             if part is not None:
                 part.stop()
-        shutil.rmtree(folder, ignore_errors=True)
+        shutil.rmtree(directory, ignore_errors=True)

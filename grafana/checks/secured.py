@@ -20,12 +20,12 @@ def free_addresses(count: int) -> list[str]:
 class SecuredNode:
     """Runs `onsale serve` with new certificates until it is stopped."""
 
-    def __init__(self, onsale: str, folder: Path) -> None:
-        self.certs = folder.absolute() / "certs"
+    def __init__(self, onsale: str, directory: Path) -> None:
+        self.certs = directory.absolute() / "certs"
         subprocess.run([onsale, "certs", "init", self.certs, "--nodes", "1"], check=True, stdout=subprocess.DEVNULL)
         shop, *ports = free_ports(4)
         program = Path(shutil.which(onsale) or onsale).absolute()
-        self.node = Node(program, 1, folder / "secured", ports, secrets.token_hex(16))
+        self.node = Node(program, 1, directory / "secured", ports, secrets.token_hex(16))
         self.node.configure(f"shop.address = '{LOOPBACK}:{shop}'\ntls.directory = '{self.certs / 'node-1'}'")
         self.node.start()
 

@@ -30,10 +30,10 @@ class ShopDrill(Drill):
 
     def __init__(self, onsale: Path, name: str, nodes: int = 1, clock_s: int | None = None, separate: bool = False):
         self.onsale, self.name, self.begun, self.tell = onsale.resolve(), name, time.monotonic(), print
-        self.folder = self.data = Path(tempfile.mkdtemp(prefix=f"onsale-drill-{name}-"))
+        self.directory = self.data = Path(tempfile.mkdtemp(prefix=f"onsale-drill-{name}-"))
         self.started, self.prometheus, self.key = {}, None, secrets.token_hex(16)
         self.clock_s, self.separate, self.ended = clock_s, separate, threading.Event()
-        self.master_key = self.folder / "master.key"
+        self.master_key = self.directory / "master.key"
         self.shop, self.shop_metrics, *addresses = free_addresses(2 + 3 * nodes)
         self.http, self.peers, self.partners = addresses[0::3], addresses[1::3], addresses[2::3]
 
@@ -48,7 +48,7 @@ class ShopDrill(Drill):
             if self.separate:
                 self.start_shop()
             shops = [{"targets": [self.shop_metrics] if self.separate else []}]
-            self.prometheus = Prometheus(self.http, self.folder, {"job_name": "onsale-shop", "static_configs": shops})
+            self.prometheus = Prometheus(self.http, self.directory, {"job_name": "onsale-shop", "static_configs": shops})
             self.prometheus.wait_until_up()
             threading.Thread(target=self.buy, daemon=True).start()
             self.until_selling()
@@ -64,7 +64,7 @@ class ShopDrill(Drill):
         for process in self.started.values():
             process.kill()
             process.wait()
-        shutil.rmtree(self.folder)
+        shutil.rmtree(self.directory)
 
     def start_nodes(self) -> None:
         self.master_key.write_text(secrets.token_hex(32))
@@ -87,7 +87,7 @@ class ShopDrill(Drill):
         key = json.loads(self.ctl("keys", "add", "--partner", "60000", "--json", quiet=True))["key"]
         options = ["--nodes", self.partners[0], "--listen", self.shop, "--metrics-listen", self.shop_metrics]
         environment = os.environ | {"ONSALE_SHOP_KEY": key, "ONSALE_SHOP_SECRETS": self.key}
-        with (self.folder / "shop.log").open("a") as log:
+        with (self.directory / "shop.log").open("a") as log:
             self.started["shop"] = subprocess.Popen(
                 [self.onsale, "shop", *options], env=environment, stdout=log, stderr=log
             )
@@ -98,11 +98,11 @@ class ShopDrill(Drill):
         if library is None:
             raise LookupError("cannot shift a clock: install libfaketime")
         self.say(f"the clock of node {node} is off by {offset_s} s")
-        new = self.folder / "clock"
+        new = self.directory / "clock"
         new.write_text(f"{offset_s:+d}\n")
         return {
             "LD_PRELOAD": str(library),
-            "FAKETIME_TIMESTAMP_FILE": str(new.replace(self.folder / f"clock-{node}")),
+            "FAKETIME_TIMESTAMP_FILE": str(new.replace(self.directory / f"clock-{node}")),
             "FAKETIME_CACHE_DURATION": "1",
             "FAKETIME_DONT_FAKE_MONOTONIC": "1",
             "NO_FAKE_STAT": "1",

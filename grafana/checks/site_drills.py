@@ -48,7 +48,7 @@ def site_lost(drill: Drill) -> None:
     drill.until("sum by (group) (onsale_raft_leader)", lambda leaders: leaders == 1)
     drill.start(1)
     drill.wait(60, "node 1 refuses to run", lambda: drill.started[1].poll() is not None)
-    drill.say((drill.folder / "again-1.log").read_text().splitlines()[-1])
+    drill.say((drill.directory / "again-1.log").read_text().splitlines()[-1])
 
 
 def add_fourth(drill: Drill) -> None:
