@@ -1,4 +1,4 @@
-//! The table of features: every behaviour that begins at a log level.
+//! The table of features: every behaviour that depends on the log level.
 //!
 //! Old log entries must replay as they were decided, and a node must write nothing that the others cannot read. A new
 //! format or a changed decision therefore gets a row here, and code asks for it by name. A released row keeps its level.
@@ -37,17 +37,10 @@ macro_rules! features {
 features! {
     // Release 0.2: formats and operations.
     2 SnapshotChapters "A sale's snapshot consists of versioned chapters.";
-    2 Documents "The log can hold documents, which are too large for a command record.";
     2 RecordMarks "A command record can mark a hold time that the node filled in.";
     2 AuditLog "Log entries name the person who asked for them.";
     2 Moves "An event can move to another group.";
     2 Sites "Nodes have a site and a zone, and can be standbys.";
-    2 Invitations "A node can join with an invitation.";
-    2 Roles "Keys can have roles other than partner and operator.";
-    2 FeatureFlags "Feature flags are stored in the cluster map.";
-    2 LoadShedding "An operator can shed load throughout the cluster.";
-    2 Listings "An event can have a listing in the catalogue.";
-    2 EventEditing "An event can be renamed, given another date, or deleted.";
 
     // Release 0.2: selling.
     2 Prices "An event can have a price list, and its orders have tickets.";
@@ -57,21 +50,15 @@ features! {
     2 OrderFeed "Changes to orders are recorded in a feed, which restarts when a test sale is reopened.";
     2 BuyersPerPartner "Each partner has its own buyer keys, unless the rules share them.";
     2 OldKeysStayUsable "A forgotten rejection expires no idempotency keys, and any key can confirm a live hold.";
-    2 BlockPurposes "Seats can be blocked for a named purpose.";
     2 NearbySplits "Best available seats the parts of a split party near each other.";
     2 NoSuchSeats "A request for a kind of seat that the venue lacks is not reported as sold out.";
     2 PassFaults "The refusal of a waiting-room pass says why it is invalid.";
 
     // Release 0.3: organisers and events.
-    3 Team "Team members sign in with a password or single sign-on.";
     3 OrderScope "A box office's key states whether it handles other partners' orders.";
     3 HouseBoxOffice "The console sells through a built-in box office.";
     3 PairedPhones "A phone can be paired for check-in.";
-    3 Branding "Organisers have profiles and uploads, and listings have display names.";
-    3 PlanDrawings "A new event stores the stage and shapes of its seating plan.";
     3 Schedules "An event has a time zone, an end and a sales window, which its sale follows.";
-    3 Series "An event can be copied to other dates.";
-    3 Imports "Spreadsheets can be imported into events.";
     3 LeavingTestMode "An event can leave test mode for good, and sandbox payments need test mode.";
 
     // Release 0.3: selling.
@@ -83,7 +70,6 @@ features! {
     3 LatestHoldEnding "A hold ID that was used twice reports how its latest hold ended.";
     3 RejoiningQueue "A visitor who left the waiting room can join it again.";
     3 AnySpelling "Names and codes match in any spelling, and a new voucher is stored under its folded code.";
-    3 ExtendedPolicies "A policy can require rotating codes, set a statement descriptor, and give travel times.";
 
     // Release 0.3: prices and payments.
     3 CorrectedPrices "New price lists use corrected discounts and rounding, and can have more kinds of fee.";
@@ -123,7 +109,6 @@ features! {
     3 EmailChanges "Changes of an order's email address are counted, which ends the links sent to the old one.";
     3 TicketNotifications "Notifications say which ticket was named or got a new code.";
     3 DefaultReminders "An event with a waiting room or a sales window accepts requests for a reminder.";
-    3 DefaultEmails "A new event emails its buyers unless its policy says otherwise.";
     3 RetryLists "A message that failed is stored and retried without delaying other orders.";
 
     // Release 0.4.
@@ -134,17 +119,10 @@ features! {
     4 PracticeTransfers "Bank transfers that were recorded in test mode are deleted when the event leaves it.";
     4 DisputeSequence "A refund before a dispute is not its settlement, and a won dispute undoes a late reversal.";
     4 DisputedPremiums "A lost dispute settles the whole resale premium of an order that has already ended.";
-    4 KeyRotation "The master key can be rotated, and the links that were derived from it can be revoked.";
     4 StableMessageIds "A message keeps its ID in a restore or a recovery, and the ID of a lost one is not reused.";
-    4 ContactCorrections "Personal data follows a corrected email address, and the tickets get new codes.";
-    4 SecondFactors "Team members can have a second factor, and an organiser can require it.";
-    4 DerivedAccess "New invitations, reset links and keys end with the access of the member who created them.";
     4 UploadFiles "Uploads are files, their quota is a setting, and replaced pictures are freed.";
     4 OpenEndedEvents "An event from before schedules does not end a day after its start.";
     4 OffStepAmounts "Refunds, exchanges and face values are not rounded to the step if a fee or discount is off it.";
-    4 EventOptions "A policy can have the settings of release 0.4, such as questions at checkout.";
-    4 OfferedLanguages "An organiser can choose the languages of its pages in the shop.";
-    4 Agents "An organiser can invite agents, exclude partners, and admit only invited partners to an event.";
     4 CounterSections "The counter can ask for the best seats of a section, such as a coach or a time slot.";
     4 CounterGroups "The counter sells group-buying tickets only to a whole group, and they admit at once.";
     4 AwaitedBuyers "A buyer whose payment is awaited keeps the terms of the checkout, and is notified of a new date.";
@@ -154,11 +132,8 @@ features! {
     4 AddOnsFollowSlots "An add-on's refund and exchange deadlines count back from the time slot of its tickets.";
     4 LongCalendars "An event can have more than 1,000 time slots.";
     4 SeasonCards "Reissuing a season ticket, or linking a card to it, reaches all of its events.";
-    4 InvoiceDocuments "Invoices have consecutive numbers and never change, and a bank transfer can be invoiced first.";
-    4 StoredBackup "An operator can set up the backup in the console.";
     4 NewTicketNumbers "A ticket that is transferred or reissued gets new letters in its number.";
     4 PartnerFeed "Refunds, date changes and check-ins are recorded for each partner's feed.";
-    4 ReferralLinks "A hold can have a referral code, and shops report their visits.";
     4 PartnerReferences "A partner's own reference can replace an idempotency key, and finds its order.";
     4 Organisers "Each organiser has an actor, which owns its series, shared codes, halls and cash sessions.";
     4 Customers "An organiser has a record of each customer, across events.";

@@ -36,48 +36,24 @@ fn effects(feature: Feature) -> Vec<Effect> {
     use Feature::*;
     let when = |affects: Affects| vec![(feature.description(), affects)];
     match feature {
-        KeyRotation => Vec::new(),
-        // They make a difference only in a later move, deletion or dispute.
-        PastPeriods | DisputeSequence | DisputedPremiums => vec![],
-        PracticeTransfers => when(|sale, _| {
-            sale.rules().test_mode && sale.ledger().providers().iter().any(|it| it.is(onsale_domain::Payment::BANK_TRANSFER))
-        }),
-        // Only new messages are affected, and their IDs are opaque.
-        StableMessageIds => vec![],
-        // It makes a difference only after the next change of date or policy.
-        AwaitedBuyers => vec![],
-        // It changes settlements, and nothing that a buyer or a partner sees.
-        AccountHolders => vec![],
-        // Only new requests use it.
-        CounterSections => vec![],
-        CounterGroups => when(|sale, _| sale.policy().groups.is_some()),
-        // It applies to later corrections and requests, whatever the event.
-        ContactCorrections => vec![],
         // Formats and operations, which no buyer or partner notices.
-        SnapshotChapters | Documents | RecordMarks | AuditLog | Moves | Sites | Invitations | Roles | FeatureFlags
-        | LoadShedding | Team | AbridgedPriceLists | LedgerDigest | Protocol | Organisers => vec![],
-        // It only accepts changes that were refused before.
-        ImportedPasses | PlanRevisions => vec![],
-        // Stored orders get their customers in the background, and do not change.
-        InvoiceDocuments => vec![],
-        Customers => vec![],
-        // It makes a difference only after a jump of the clock.
-        ProvisionalTime => vec![],
+        SnapshotChapters | RecordMarks | AuditLog | Moves | Sites | AbridgedPriceLists | LedgerDigest | Protocol
+        | Organisers | Customers | StableMessageIds | AccountHolders => vec![],
+        // They make a difference only in a later move, deletion, dispute, change of date or jump of the clock.
+        PastPeriods | DisputeSequence | DisputedPremiums | AwaitedBuyers | ProvisionalTime => vec![],
         // Additions, which do nothing until somebody uses them.
-        Listings | EventEditing | Prices | PurchaseOptions | Payments | PersonalData | OrderFeed | BlockPurposes
-        | PairedPhones | Branding | Series | Imports | LeavingTestMode | ExtendedPolicies | PromoCodeUses
+        Prices | PurchaseOptions | Payments | PersonalData | OrderFeed | PairedPhones | LeavingTestMode | PromoCodeUses
         | FreeCheckout | SlowPayments | GoodwillRefunds | QuotedDeals | OrderHistory | OrderDetails | ContactDetails
-        | EmailChanges | EventOptions => vec![],
+        | EmailChanges | CounterSections | ImportedPasses | PlanRevisions | PartnerFeed | PartnerReferences => vec![],
         // Existing events and price lists keep their behaviour.
-        UploadFiles => vec![],
-        StoredBackup => vec![],
-        OfferedLanguages => vec![],
-        Agents | PartnerFeed | PartnerReferences | ReferralLinks => vec![],
-        SecondFactors | DerivedAccess => vec![],
-        LongCalendars => vec![],
-        AddOnsFollowSlots => when(|sale, _| !sale.slots().is_empty() && !sale.inventory().additions.is_empty()),
-        PlanDrawings | CorrectedPrices | DefaultEmails | OpenEndedEvents => vec![],
+        UploadFiles | LongCalendars | CorrectedPrices | OpenEndedEvents => vec![],
 
+        PracticeTransfers => when(|sale, _| {
+            let providers = sale.ledger().providers();
+            sale.rules().test_mode && providers.iter().any(|it| it.is(onsale_domain::Payment::BANK_TRANSFER))
+        }),
+        CounterGroups => when(|sale, _| sale.policy().groups.is_some()),
+        AddOnsFollowSlots => when(|sale, _| !sale.slots().is_empty() && !sale.inventory().additions.is_empty()),
         Schedules => vec![
             ("Unlike a new event, it does not end a day after its start. Its sale, returns and resale continue until \
               you set `ends_at`.",
