@@ -56,7 +56,7 @@ fn three_nodes_of_d47903f1_migrate_across_repeated_kills() {
 #[test]
 #[ignore = "slow: migrates each recording once for each step"]
 fn data_and_backups_of_every_release_migrate_after_a_kill_at_each_step() {
-    for step in 0..STEPS.len() {
+    for (step, name) in STEPS.iter().enumerate() {
         for data in [
             Data::unpack(DE4AF26, "one-node-frozen"),
             Data::unpack(DE4AF26, "three-nodes"),
@@ -67,7 +67,7 @@ fn data_and_backups_of_every_release_migrate_after_a_kill_at_each_step() {
             Data::unpack(V0_4, NOT_UPGRADED),
             Data::restore(V0_4, "not-upgraded-backup", NOT_UPGRADED),
         ] {
-            println!("release {}, killed at {:?}", data.release, STEPS[step]);
+            println!("release {}, killed at {name:?}", data.release);
             assert_migrates(data, |files| kill_at(files, step));
         }
     }

@@ -20,6 +20,9 @@ use onsale_domain::venue::Venue;
 use crate::model::seating::{self, Filter, Section, State, Stock};
 use crate::model::steps::{Action, Step};
 
+/// A partner and its key for a buyer.
+type Person = (u32, u128);
+
 #[derive(Clone, Debug)]
 pub struct Hold {
     pub id: u128,
@@ -499,7 +502,7 @@ impl Reference {
     }
 
     /// Returns the key under which a buyer's tickets are counted, or `None` for an anonymous buyer.
-    fn person(&self, partner: u32, buyer: u128) -> Option<(u32, u128)> {
+    fn person(&self, partner: u32, buyer: u128) -> Option<Person> {
         if !self.has(Feature::BuyersPerPartner) {
             return Some((0, buyer));
         }
@@ -507,7 +510,7 @@ impl Reference {
     }
 
     /// Returns the person, channel and seat count of each hold and paid order.
-    fn usage(&self) -> Vec<(Option<(u32, u128)>, u16, u32)> {
+    fn usage(&self) -> Vec<(Option<Person>, u16, u32)> {
         let held = self.holds.iter().map(|hold| {
             (
                 self.person(hold.partner, hold.buyer),
