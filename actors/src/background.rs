@@ -33,7 +33,7 @@ impl Background {
     }
 
     /// Like `work`, but runs one job at a time on this node. A job is skipped if its caller gives up while it waits.
-    pub async fn run_blocking_serially<T: Send + 'static>(
+    pub(crate) async fn run_blocking_serially<T: Send + 'static>(
         &self,
         name: &str,
         work: impl FnOnce() -> T + Send + 'static,

@@ -84,7 +84,7 @@ pub(crate) struct LeaderTasks {
 
 impl LeaderTasks {
     /// Recomputes which tasks are needed. `sale` is `None` if this replica is not the leader.
-    pub fn update_needed(&self, sale: Option<&Sale>) {
+    pub(crate) fn update_needed(&self, sale: Option<&Sale>) {
         let needed = sale.map_or(0, |sale| {
             let needed = LeaderTask::ALL.iter().filter(|task| task.is_needed(sale));
             needed.fold(0, |bits, task| bits | *task as u32)
@@ -94,7 +94,11 @@ impl LeaderTasks {
         }
     }
 
-    pub async fn spawn_missing(sale: &SaleHandle, context: &SaleContext, supervisor: &ActorCell) {
+    pub(crate) async fn spawn_missing(
+        sale: &SaleHandle,
+        context: &SaleContext,
+        supervisor: &ActorCell,
+    ) {
         let leader_tasks = &sale.shared.leader_tasks;
         let needed = leader_tasks.needed.load(Ordering::Acquire);
         for task in LeaderTask::ALL {
@@ -112,18 +116,18 @@ impl LeaderTasks {
         }
     }
 
-    pub fn any_needed(&self) -> bool {
+    pub(crate) fn any_needed(&self) -> bool {
         self.needed.load(Ordering::Acquire) != 0
     }
 
     /// Returns whether a needed task is not running.
-    pub fn any_missing(&self) -> bool {
+    pub(crate) fn any_missing(&self) -> bool {
         let needed = self.needed.load(Ordering::Acquire);
         needed & !self.running.load(Ordering::Acquire) != 0
     }
 
     /// Records that a task has stopped, so that it can be spawned again.
-    pub fn mark_stopped(&self, task: LeaderTask) {
+    pub(crate) fn mark_stopped(&self, task: LeaderTask) {
         self.running.fetch_and(!(task as u32), Ordering::Release);
     }
 }

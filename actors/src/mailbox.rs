@@ -127,12 +127,16 @@ impl<M, N> Mailbox<M, N> {
     }
 
     /// Like `try_send`, but does not wake the actor while it waits for more weight.
-    pub fn try_send_weighted(&self, message: M, weight: usize) -> Result<(), TrySendError<M>> {
+    pub(crate) fn try_send_weighted(
+        &self,
+        message: M,
+        weight: usize,
+    ) -> Result<(), TrySendError<M>> {
         self.push(message, false, Wake::WhenEnough(weight))
     }
 
     /// Called by the actor: until its next `take`, `try_send_weighted` wakes it only once this weight has been added.
-    pub fn set_wake_threshold(&self, weight: usize) {
+    pub(crate) fn set_wake_threshold(&self, weight: usize) {
         self.lock().awaited_weight = weight;
     }
 
@@ -142,17 +146,21 @@ impl<M, N> Mailbox<M, N> {
     }
 
     /// Like `send`, but may delay the wake-up until the next `flush`.
-    pub async fn send_deferred(&self, message: M, weight: usize) -> Result<(), SendError<M>> {
+    pub(crate) async fn send_deferred(
+        &self,
+        message: M,
+        weight: usize,
+    ) -> Result<(), SendError<M>> {
         self.send_with(message, Wake::Deferred(weight)).await
     }
 
     /// Returns whether `flush` needs to be called.
-    pub fn is_deferring(&self) -> bool {
+    pub(crate) fn is_deferring(&self) -> bool {
         self.is_deferring.load(Ordering::Acquire)
     }
 
     /// Loads the lock and the signal into the CPU cache.
-    pub fn prefetch(&self) {
+    pub(crate) fn prefetch(&self) {
         std::hint::black_box((self.queues.is_poisoned(), self.messages_max));
         std::hint::black_box((self.is_deferring(), self.is_stopped()));
     }

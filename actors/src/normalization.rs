@@ -33,7 +33,7 @@ struct Index {
 
 impl NameNormaliser {
     /// Returns the respelled records, or `None` if none changes.
-    pub fn normalise_records(
+    pub(crate) fn normalise_records(
         &mut self,
         sale: &Sale,
         records: &[u8],
@@ -88,7 +88,7 @@ impl NameNormaliser {
     }
 
     /// Returns the respelled options, or `None` if nothing changes.
-    pub fn normalise_options(
+    pub(crate) fn normalise_options(
         &mut self,
         sale: &Sale,
         typed: &PurchaseOptions,

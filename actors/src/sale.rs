@@ -51,6 +51,5 @@ pub(crate) use tail::{TailChunk, TailStart};
 pub use view::{
     Bookings, Exported, FreezeState, Remarks, SaleStats, SeatsView, SectionSeats, Summary,
 };
-pub use waiting_room::{
-    Proof, PublishedEvidence, QueuePositions, RoomReport, RoomSample, RoomView,
-};
+pub(crate) use waiting_room::RoomSample;
+pub use waiting_room::{Proof, PublishedEvidence, QueuePositions, RoomReport, RoomView};

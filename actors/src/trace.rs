@@ -81,7 +81,7 @@ impl CallTrace {
         self.reach_at(stage, Instant::now());
     }
 
-    pub fn reach_at(&self, stage: Stage, at: Instant) {
+    pub(crate) fn reach_at(&self, stage: Stage, at: Instant) {
         let nanos = at.saturating_duration_since(self.began).as_nanos();
         let nanos = u64::try_from(nanos).unwrap_or(u64::MAX).max(1);
         self.reached[stage as usize].fetch_max(nanos, Ordering::Relaxed);
@@ -141,7 +141,7 @@ impl TracedBatch {
         self.calls.iter().for_each(|call| call.reach_at(stage, now));
     }
 
-    pub fn record_commit(&self, at: Option<Instant>, log_index: u64, commands: u32) {
+    pub(crate) fn record_commit(&self, at: Option<Instant>, log_index: u64, commands: u32) {
         self.calls
             .iter()
             .for_each(|call| call.commit(at, log_index, commands));

@@ -6,13 +6,13 @@
 //! failure.
 
 mod call_queue;
-pub mod crowd;
+pub(crate) mod crowd;
 pub mod entry;
 pub mod faults;
 pub mod harness;
 pub mod plan;
 pub mod prices;
-pub mod proposers;
+pub(crate) mod proposers;
 pub mod reference;
 pub mod run;
 pub mod shrink;

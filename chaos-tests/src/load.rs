@@ -8,8 +8,8 @@
 //! `curve` offers fractions and multiples of their capacity, `storm` has clients retry through a fault, and `soak`
 //! watches memory. To measure peak throughput instead, use `onsale bench`.
 
-pub mod arrivals;
-pub mod connection;
+pub(crate) mod arrivals;
+pub(crate) mod connection;
 pub mod curve;
 pub mod fixture;
 pub mod run;

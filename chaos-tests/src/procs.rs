@@ -12,7 +12,7 @@ pub mod check_in_sale;
 pub mod cluster;
 pub mod disk;
 pub mod facility;
-pub mod failover;
+pub(crate) mod failover;
 pub mod fault;
 pub mod filter;
 pub mod harness;
@@ -22,13 +22,13 @@ pub mod mix;
 pub mod namespace;
 pub mod nemesis;
 pub mod network;
-pub mod patching;
+pub(crate) mod patching;
 pub mod process;
 pub mod proxy;
-pub mod relay;
+pub(crate) mod relay;
 pub mod released;
 pub mod scenario;
-pub mod shell;
+pub(crate) mod shell;
 pub mod shop;
 mod steady;
 pub mod summary;
@@ -43,7 +43,7 @@ pub fn user_id() -> u32 {
 /// An error that prevents a run from continuing, as opposed to a violation that it has found.
 pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
-pub fn box_error(message: impl Into<String>) -> BoxError {
+pub(crate) fn box_error(message: impl Into<String>) -> BoxError {
     message.into().into()
 }
 

@@ -28,7 +28,7 @@ pub mod components;
 pub mod computer;
 pub mod counts;
 pub mod coverage;
-pub mod entropy;
+pub(crate) mod entropy;
 pub mod fault;
 mod http;
 mod inventory;

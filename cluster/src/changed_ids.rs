@@ -21,7 +21,7 @@ impl ChangedIds {
     }
 
     /// Records that anything may have changed.
-    pub fn record_all(&mut self) {
+    pub(crate) fn record_all(&mut self) {
         self.ids.clear();
         self.end += 1;
     }

@@ -30,13 +30,7 @@ pub const SCHEDULES: Level = 3;
 pub const OPEN_ENDED_EVENTS: Level = 4;
 pub const UPLOAD_FILES: Level = 4;
 pub const ORGANISERS: Level = 4;
-/// A stored mail server can log in with OAuth.
-pub const MAIL_OAUTH: Level = 4;
-pub const REHEARSALS: Level = 4;
-pub const OWNER_EMAILS: Level = 4;
-pub const REFERENCE_SALT: Level = 4;
-pub const PARTNER_WEBHOOKS: Level = 4;
-pub const AUDITED_VALUES: Level = 4;
+pub(crate) const AUDITED_VALUES: Level = 4;
 /// A backup stores a large snapshot as several objects.
 pub const SNAPSHOT_PARTS: Level = 4;
 

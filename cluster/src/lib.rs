@@ -50,8 +50,7 @@ mod wire;
 
 pub use config::{Config, Founder};
 pub use data_dir::DataDirError;
-pub use metrics::ClusterMetrics;
 pub use network::date::DateLayer;
 pub use network::peers::PeerChannel;
 pub use node::{Cluster, DigestStatus, Levels, RaiseFailure, StartCluster};
-pub use replica::{GroupStatus, ReplicaStartFailure, ReplicaState, TransferRefused};
+pub use replica::{GroupStatus, ReplicaStartFailure, ReplicaState};

@@ -51,9 +51,7 @@ use onsale_proto::log::v1::{
 use crate::level::{self, Level};
 use crate::types::{GroupId, NodeId};
 
-pub use assignment::{
-    Assignment, MOVES_LEVEL, MOVES_MAX, Move, MoveStage, index_in_group, sale_index,
-};
+pub use assignment::{Assignment, MOVES_MAX, Move, MoveStage, index_in_group, sale_index};
 pub use audit_log::RootAuditLog;
 pub use feature_flag::{BUCKETS, FEATURE_FLAGS_MAX};
 pub use group::Placement;
@@ -74,7 +72,7 @@ pub use sites::{ExpelledDir, Fencing, NodeDescription};
 pub use snapshot::BadMapSnapshot;
 pub use till::CashSessions;
 pub use trust::{TrustPurpose, TrustedKey};
-pub use unmatched_payment::{UNMATCHED_PAYMENTS_MAX, UnmatchedId, UnmatchedPayment};
+pub use unmatched_payment::{UnmatchedId, UnmatchedPayment};
 pub use upload::Uploads;
 pub use webhook::{WEBHOOKS_MAX, WEBHOOKS_PER_ACCOUNT_MAX};
 

@@ -18,7 +18,7 @@ const SNAPSHOT_SECONDS: [f64; 6] = [0.005, 0.025, 0.1, 0.5, 2.5, 10.0];
 
 /// Created once per node, and cheap to clone.
 #[derive(Clone)]
-pub struct ClusterMetrics {
+pub(crate) struct ClusterMetrics {
     leader: IntGaugeVec,
     term: IntGaugeVec,
     commit_index: IntGaugeVec,

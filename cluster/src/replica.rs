@@ -49,7 +49,7 @@ pub enum ReplicaStartFailure {
 
 /// The reason why a leadership transfer was refused.
 #[derive(Debug, thiserror::Error)]
-pub enum TransferRefused {
+pub(crate) enum TransferRefused {
     #[error("this replica is not the leader")]
     NotLeader { leader: Option<NodeId> },
     #[error("node {0} is not a voter of the group")]
@@ -69,7 +69,7 @@ pub enum TransferRefused {
 
 /// The reason why a membership change failed, or may have failed.
 #[derive(Debug, thiserror::Error)]
-pub enum MembersFailure {
+pub(crate) enum MembersFailure {
     #[error("this replica is not the leader")]
     NotLeader { leader: Option<NodeId> },
     #[error("{0}")]

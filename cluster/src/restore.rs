@@ -18,7 +18,7 @@ use crate::machine::{Machine, in_one_piece};
 use crate::map::machine::{RootMachine, SharedMap};
 use crate::map::{Map, NodeEntry, Placement, RootAuditLog};
 use crate::network::fence::Fence;
-use crate::snapshot::{SnapshotStore, format};
+use crate::snapshot::SnapshotStore;
 use crate::types::{
     CommittedLeaderId, GroupId, LogId, Membership, Peer, ROOT_GROUP, SnapshotMeta,
     StoredMembership, Vote,
@@ -74,15 +74,6 @@ pub fn first_index_after(end: u64) -> u64 {
 /// Returns the index at which the last restore began all logs, or 0. The root group's log is far shorter than a step.
 pub(crate) fn first_index(root_index: u64) -> u64 {
     root_index / INDEX_STEP * INDEX_STEP
-}
-
-/// Checks a snapshot file. Returns the index of its last entry and the state in it.
-pub fn unpack_snapshot(group: GroupId, file: &[u8]) -> io::Result<(u64, Bytes)> {
-    let (head, state) = format::decode(group, file).map_err(io::Error::other)?;
-    Ok((
-        head.meta.last_log_id.map_or(0, |last| last.index),
-        state.into(),
-    ))
 }
 
 /// The root group's state machine on its own, without Raft, for replaying a backup.

@@ -9,7 +9,7 @@ use openraft_rt::deterministic_rng::DeterministicRng;
 use crate::components::RaftScope;
 
 /// Tokio with seeded randomness. Any call into Raft outside a [`SeededScope`] panics.
-pub type SeededRuntime = DeterministicRng<openraft::TokioRuntime>;
+pub(crate) type SeededRuntime = DeterministicRng<openraft::TokioRuntime>;
 
 /// Gives each task that may call into Raft the next seed of this process.
 pub struct SeededScope(AtomicU64);

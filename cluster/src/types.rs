@@ -61,7 +61,7 @@ pub type Vote = openraft::impls::Vote<LeaderId>;
 pub type EntryPayload = openraft::EntryPayload<Payload, NodeId, Peer>;
 pub type Entry = openraft::Entry<CommittedLeaderId, EntryPayload>;
 pub type Membership = openraft::Membership<NodeId, Peer>;
-pub type SnapshotMeta = openraft::storage::SnapshotMeta<CommittedLeaderId, NodeId, Peer>;
+pub(crate) type SnapshotMeta = openraft::storage::SnapshotMeta<CommittedLeaderId, NodeId, Peer>;
 pub type StoredMembership = openraft::StoredMembership<CommittedLeaderId, NodeId, Peer>;
 
 impl<R: AsyncRuntime> openraft::RaftTypeConfig for Types<R> {

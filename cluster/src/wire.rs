@@ -24,27 +24,27 @@ pub struct Append {
 }
 
 /// The follower's last matching log ID, or its reason for refusing an append.
-pub type AppendResult = Result<Option<LogId>, AppendRefused>;
+pub(crate) type AppendResult = Result<Option<LogId>, AppendRefused>;
 
-pub enum AppendRefused {
+pub(crate) enum AppendRefused {
     Conflict(LogId),
     HigherVote(Vote),
 }
 
 /// A vote or pre-vote request, without openraft's type parameter.
-pub struct Ballot {
+pub(crate) struct Ballot {
     pub vote: Vote,
     pub last_log_id: Option<LogId>,
     pub leadership_transfer: bool,
 }
 
-pub struct BallotResult {
+pub(crate) struct BallotResult {
     pub vote: Vote,
     pub last_log_id: Option<LogId>,
     pub granted: bool,
 }
 
-pub fn encode_vote(vote: &Vote) -> pb::Vote {
+pub(crate) fn encode_vote(vote: &Vote) -> pb::Vote {
     pb::Vote {
         term: vote.leader_id.term,
         node_id: vote.leader_id.voted_for,
@@ -52,7 +52,7 @@ pub fn encode_vote(vote: &Vote) -> pb::Vote {
     }
 }
 
-pub fn decode_vote(vote: Option<pb::Vote>) -> Result<Vote, Malformed> {
+pub(crate) fn decode_vote(vote: Option<pb::Vote>) -> Result<Vote, Malformed> {
     let vote = vote.ok_or(Malformed("the vote is missing"))?;
     Ok(Vote {
         leader_id: LeaderId {
@@ -63,21 +63,21 @@ pub fn decode_vote(vote: Option<pb::Vote>) -> Result<Vote, Malformed> {
     })
 }
 
-pub fn encode_log_id(id: &LogId) -> pb::LogId {
+pub(crate) fn encode_log_id(id: &LogId) -> pb::LogId {
     pb::LogId {
         term: id.leader_id.term,
         index: id.index,
     }
 }
 
-pub fn decode_log_id(id: pb::LogId) -> LogId {
+pub(crate) fn decode_log_id(id: pb::LogId) -> LogId {
     LogId {
         leader_id: CommittedLeaderId::new(id.term),
         index: id.index,
     }
 }
 
-pub fn encode_membership(id: Option<&LogId>, membership: &Membership) -> pb::Membership {
+pub(crate) fn encode_membership(id: Option<&LogId>, membership: &Membership) -> pb::Membership {
     let voter_sets = membership.get_joint_config().iter();
     let configs = voter_sets.map(|voters| pb::VoterSet {
         node_ids: voters.iter().copied().collect(),
@@ -94,7 +94,7 @@ pub fn encode_membership(id: Option<&LogId>, membership: &Membership) -> pb::Mem
     }
 }
 
-pub fn decode_membership(from: pb::Membership) -> Result<StoredMembership, Malformed> {
+pub(crate) fn decode_membership(from: pb::Membership) -> Result<StoredMembership, Malformed> {
     let configs: Vec<BTreeSet<u64>> = from
         .configs
         .into_iter()
@@ -121,7 +121,7 @@ pub fn decode_membership(from: pb::Membership) -> Result<StoredMembership, Malfo
     Ok(StoredMembership::new(log_id, membership))
 }
 
-pub fn encode_append(request: Append) -> pb::AppendRequest {
+pub(crate) fn encode_append(request: Append) -> pb::AppendRequest {
     pb::AppendRequest {
         vote: Some(encode_vote(&request.vote)),
         prev_log_id: request.prev_log_id.as_ref().map(encode_log_id),
@@ -130,7 +130,7 @@ pub fn encode_append(request: Append) -> pb::AppendRequest {
     }
 }
 
-pub fn decode_append(request: pb::AppendRequest) -> Result<Append, Malformed> {
+pub(crate) fn decode_append(request: pb::AppendRequest) -> Result<Append, Malformed> {
     let entries = request.entries.into_iter().map(decode_entry);
     Ok(Append {
         vote: decode_vote(request.vote)?,
@@ -169,7 +169,7 @@ fn decode_entry(from: pb::LogEntry) -> Result<Entry, Malformed> {
     Ok(Entry { log_id, payload })
 }
 
-pub fn encode_append_result(outcome: AppendResult) -> pb::AppendResponse {
+pub(crate) fn encode_append_result(outcome: AppendResult) -> pb::AppendResponse {
     use pb::append_response::Outcome;
     pb::AppendResponse {
         outcome: Some(match outcome {
@@ -184,7 +184,9 @@ pub fn encode_append_result(outcome: AppendResult) -> pb::AppendResponse {
     }
 }
 
-pub fn decode_append_result(response: pb::AppendResponse) -> Result<AppendResult, Malformed> {
+pub(crate) fn decode_append_result(
+    response: pb::AppendResponse,
+) -> Result<AppendResult, Malformed> {
     use pb::append_response::Outcome;
     let outcome = response.outcome;
     Ok(match outcome.ok_or(Malformed("the outcome is missing"))? {
@@ -197,7 +199,7 @@ pub fn decode_append_result(response: pb::AppendResponse) -> Result<AppendResult
     })
 }
 
-pub fn encode_ballot(request: &Ballot) -> pb::VoteRequest {
+pub(crate) fn encode_ballot(request: &Ballot) -> pb::VoteRequest {
     pb::VoteRequest {
         vote: Some(encode_vote(&request.vote)),
         last_log_id: request.last_log_id.as_ref().map(encode_log_id),
@@ -205,7 +207,7 @@ pub fn encode_ballot(request: &Ballot) -> pb::VoteRequest {
     }
 }
 
-pub fn decode_ballot(request: pb::VoteRequest) -> Result<Ballot, Malformed> {
+pub(crate) fn decode_ballot(request: pb::VoteRequest) -> Result<Ballot, Malformed> {
     Ok(Ballot {
         vote: decode_vote(request.vote)?,
         last_log_id: request.last_log_id.map(decode_log_id),
@@ -213,7 +215,7 @@ pub fn decode_ballot(request: pb::VoteRequest) -> Result<Ballot, Malformed> {
     })
 }
 
-pub fn encode_ballot_result(result: &BallotResult) -> pb::VoteResponse {
+pub(crate) fn encode_ballot_result(result: &BallotResult) -> pb::VoteResponse {
     pb::VoteResponse {
         vote: Some(encode_vote(&result.vote)),
         last_log_id: result.last_log_id.as_ref().map(encode_log_id),
@@ -221,7 +223,7 @@ pub fn encode_ballot_result(result: &BallotResult) -> pb::VoteResponse {
     }
 }
 
-pub fn decode_ballot_result(result: pb::VoteResponse) -> Result<BallotResult, Malformed> {
+pub(crate) fn decode_ballot_result(result: pb::VoteResponse) -> Result<BallotResult, Malformed> {
     Ok(BallotResult {
         vote: decode_vote(result.vote)?,
         last_log_id: result.last_log_id.map(decode_log_id),

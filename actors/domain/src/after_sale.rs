@@ -19,7 +19,8 @@ mod ticket_records;
 mod undelivered;
 
 pub use crate::orders::Deal;
-pub use debts::{Creditor, DEBTS_MAX, Debt, VoucherLabel};
+pub(crate) use debts::DEBTS_MAX;
+pub use debts::{Creditor, Debt, VoucherLabel};
 pub use groups::{Group, GroupMembership, GroupStage};
 pub use invoice::{
     Invoice, InvoiceAmounts, InvoiceItem, InvoiceKind, InvoiceLine, InvoicedOrder, TaxSubtotal,
@@ -34,7 +35,7 @@ pub use record::{AfterSaleRecord, Fund, FundSource, Lease, LeaseStage};
 pub(crate) use state::AfterSaleImage;
 pub use state::AfterSaleState;
 pub use ticket_records::{Offer, TicketIndexKey, TicketRecord};
-pub use undelivered::{CAUSE_MAX, FAILED_MAX, RETRYING_MAX, UndeliveredMessage};
+pub use undelivered::{CAUSE_MAX, RETRYING_MAX, UndeliveredMessage};
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -180,7 +181,7 @@ impl AfterSaleHeader {
 
     /// Returns whether the policy lists destinations, which may want every order and posting.
     #[inline]
-    pub fn has_chosen_destinations(&self) -> bool {
+    pub(crate) fn has_chosen_destinations(&self) -> bool {
         !self.positions.is_empty() && !self.uses_default_email()
     }
 }

@@ -217,7 +217,7 @@ impl Sale {
             .is_some_and(|it| it.frozen_vouchers.contains(&key))
     }
 
-    pub fn money_unit(&self) -> Unit {
+    pub(crate) fn money_unit(&self) -> Unit {
         let decimals = self.price_list().map_or(0, |(_, it)| it.list.decimals);
         (self.currency(), decimals)
     }

@@ -39,7 +39,7 @@ pub const AHEAD_MAX_MS: u64 = 5 * 60 * 1000;
 pub const RING: usize = 65_536;
 
 /// A full queue grows by this many entries, and then evicts as many at once. Replicas must agree on this value.
-pub const EVICTION_BATCH: usize = 64;
+pub(crate) const EVICTION_BATCH: usize = 64;
 
 /// The result of looking up a key.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -32,7 +32,7 @@ pub const NO_HOME: SaleId = SaleId(0);
 /// An import is aborted if it has been silent for this long before the vote.
 pub const ABORT_AFTER_MS: u64 = 20_000;
 /// Before log level 4, another event asks the home about an import that has been silent for this long.
-pub const CHECK_AFTER_MS: u64 = 5_000;
+pub(crate) const CHECK_AFTER_MS: u64 = 5_000;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Step {

@@ -109,7 +109,7 @@ impl List {
     }
 
     /// Returns whether the list has `uses_per_code`, which needs log level 3.
-    pub fn limits_codes(&self) -> bool {
+    pub(crate) fn limits_codes(&self) -> bool {
         self.code_targets()
             .any(|(_, _, audience)| audience.uses_per_code.is_some())
     }

@@ -21,7 +21,7 @@ pub mod merkle;
 pub mod options;
 pub mod pace;
 mod passes;
-pub mod permutation;
+pub(crate) mod permutation;
 mod position_set;
 mod proof;
 pub mod shuffle;
@@ -234,7 +234,7 @@ impl WaitingRoom {
 
     /// Sets whether visitor keys are scoped to their partner, so that equal keys from two partners are two visitors.
     /// Call this before anyone joins.
-    pub fn with_partner_scoped_keys(mut self, own_keys: bool) -> WaitingRoom {
+    pub(crate) fn with_partner_scoped_keys(mut self, own_keys: bool) -> WaitingRoom {
         self.visitors.own_keys = own_keys;
         self
     }
@@ -301,7 +301,7 @@ impl WaitingRoom {
     }
 
     /// Closes the room to new visitors, or reopens it. Waiting visitors are still admitted.
-    pub fn set_closed(&mut self, is_closed: bool) {
+    pub(crate) fn set_closed(&mut self, is_closed: bool) {
         self.is_closed = is_closed;
     }
 

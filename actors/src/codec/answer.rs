@@ -90,7 +90,13 @@ const RUNS_MAX: usize = (u16::MAX as usize - HEADER_LEN - 10) / 8;
 const TICKETS_MAX: usize = 1_000;
 
 /// Like `put_done`, but appends the price after the seats.
-pub fn put_priced(call_id: u32, log_index: u64, done: &Done, price: &Price, out: &mut Vec<u8>) {
+pub(crate) fn put_priced(
+    call_id: u32,
+    log_index: u64,
+    done: &Done,
+    price: &Price,
+    out: &mut Vec<u8>,
+) {
     let start = out.len();
     put_done(call_id, log_index, done, out);
     let tickets = price.tickets.get(..TICKETS_MAX).unwrap_or(&price.tickets);
@@ -109,7 +115,7 @@ pub fn put_priced(call_id: u32, log_index: u64, done: &Done, price: &Price, out:
 }
 
 /// Like `put_done`, but appends the status of the order's payment after the seats.
-pub fn put_payment(
+pub(crate) fn put_payment(
     call_id: u32,
     log_index: u64,
     done: &Done,
@@ -186,7 +192,7 @@ pub fn put_unknown(call_id: u32, out: &mut Vec<u8>) {
     put_header(out, 0, UNKNOWN, 0, call_id, DecidedAt::default());
 }
 
-pub fn put_outcome(call_id: u32, at: DecidedAt, outcome: &Outcome, out: &mut Vec<u8>) {
+pub(crate) fn put_outcome(call_id: u32, at: DecidedAt, outcome: &Outcome, out: &mut Vec<u8>) {
     match outcome {
         Outcome::Done(done) => put_done(call_id, at.log_index, done, out),
         Outcome::Rejected(rejection) => put_rejected(call_id, at, *rejection, out),

@@ -29,7 +29,7 @@ const RECORDS: u8 = 2 << 3 | 2;
 
 impl<'a> CommandsPart<'a> {
     /// Returns an entry with this one part, which must have commands.
-    pub fn to_entry(self) -> Bytes {
+    pub(crate) fn to_entry(self) -> Bytes {
         let mut fields = [
             (PARTS, 0),
             (SALE_ID, self.sale_id),
@@ -61,7 +61,7 @@ impl<'a> CommandsPart<'a> {
     }
 
     /// Returns the parts of an entry, or `None` if it has any other content or form and needs the general decoder.
-    pub fn parse_entry(mut entry: &'a [u8]) -> Option<Vec<Self>> {
+    pub(crate) fn parse_entry(mut entry: &'a [u8]) -> Option<Vec<Self>> {
         let mut parts = Vec::new();
         while !entry.is_empty() {
             let part = &mut read_nested(PARTS, &mut entry)?;

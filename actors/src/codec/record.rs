@@ -6,7 +6,8 @@
 
 mod spelling;
 
-pub use self::spelling::{NORMALIZATION_LEVEL, NormalizationTrailer, with_normalized_request};
+pub(crate) use self::spelling::NORMALIZATION_LEVEL;
+pub use self::spelling::{NormalizationTrailer, with_normalized_request};
 
 use std::ops::Range;
 
@@ -327,7 +328,7 @@ fn hash_seed(kind: CommandKind) -> u64 {
 
 /// Peeks at a record's IDs so that the sale can prefetch. Only the most frequent commands are worth it.
 #[inline]
-pub fn prefetch_hint(record: &[u8]) -> Option<PrefetchHint> {
+pub(crate) fn prefetch_hint(record: &[u8]) -> Option<PrefetchHint> {
     let (header, body) = split(record)?;
     let mut fields = FieldReader(body);
     let touches = match header.kind {

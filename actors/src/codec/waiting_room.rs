@@ -23,7 +23,7 @@ use onsale_proto::log::v1 as log;
 use super::FieldReader;
 use super::snapshot::{pack, unpack};
 
-pub fn plan_to_proto(plan: &Plan) -> log::RoomPlan {
+pub(crate) fn plan_to_proto(plan: &Plan) -> log::RoomPlan {
     let Plan {
         lobby_at_ms,
         open_at_ms,
@@ -59,7 +59,7 @@ pub fn plan_to_proto(plan: &Plan) -> log::RoomPlan {
 }
 
 /// Returns `None` if a number is out of range or the seed has the wrong length.
-pub fn plan_from_proto(plan: &log::RoomPlan) -> Option<Plan> {
+pub(crate) fn plan_from_proto(plan: &log::RoomPlan) -> Option<Plan> {
     let log::RoomPlan {
         lobby_at_ms,
         open_at_ms,

@@ -62,7 +62,7 @@ impl Attempts {
 
 impl Schedule {
     /// Notes that a step is still due, and returns whether it may start.
-    pub fn mark_due_and_check_ready(&self, key: Key, now: Instant) -> bool {
+    pub(crate) fn mark_due_and_check_ready(&self, key: Key, now: Instant) -> bool {
         self.0.get(&key).is_none_or(|attempts| {
             attempts.is_due.set(true);
             attempts
@@ -72,7 +72,7 @@ impl Schedule {
     }
 
     /// Sorts the ready steps into lanes. The least recently tried come first, so a backlog starves none of them.
-    pub fn prune_and_queue<'a>(
+    pub(crate) fn prune_and_queue<'a>(
         &mut self,
         ready: &'a [PaymentTask],
         now: Instant,

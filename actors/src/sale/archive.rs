@@ -164,7 +164,7 @@ impl ArchiveCandidate {
 impl ArchivedSale {
     /// Archives a sale that was just read from a group's snapshot, if it is finished. One with a recent command stays
     /// in memory if its weight fits in the `allowance`. Blocks.
-    pub fn from_restored(
+    pub(crate) fn from_restored(
         sale: &Sale,
         snapshot: &log::SaleSnapshot,
         allowance: &mut usize,

@@ -85,7 +85,7 @@ impl ChangeLog {
     }
 
     /// Loads the end of the buffer into the CPU cache.
-    pub fn prefetch(&self) {
+    pub(crate) fn prefetch(&self) {
         black_box(self.ring.back().map(|change| change.revision));
     }
 

@@ -80,13 +80,13 @@ impl FeedMarks {
         })
     }
 
-    pub fn shrink_for_archive(&mut self) {
+    pub(crate) fn shrink_for_archive(&mut self) {
         self.earlier
             .drain(..self.earlier.len().saturating_sub(ARCHIVED_MAX));
         self.earlier.shrink_to_fit();
     }
 
-    pub fn to_words(&self) -> Vec<u64> {
+    pub(crate) fn to_words(&self) -> Vec<u64> {
         let marks = self.earlier.iter().flat_map(|&Mark { from, until, end }| {
             [
                 from,
@@ -99,7 +99,7 @@ impl FeedMarks {
         std::iter::once(self.changed_index).chain(marks).collect()
     }
 
-    pub fn from_words(words: &[u64]) -> Option<FeedMarks> {
+    pub(crate) fn from_words(words: &[u64]) -> Option<FeedMarks> {
         let (&changed_index, marks) = words.split_first()?;
         let marks =
             marks

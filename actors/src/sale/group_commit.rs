@@ -48,11 +48,11 @@ struct Window {
 
 impl GroupCommit {
     /// Returns whether a small batch must wait for the end of the window.
-    pub fn is_collecting(&self) -> bool {
+    pub(crate) fn is_collecting(&self) -> bool {
         self.window.is_some() && !self.is_due
     }
 
-    pub fn record_arrival(&mut self) {
+    pub(crate) fn record_arrival(&mut self) {
         if let Some(window) = &mut self.window {
             window.arrivals += 1;
             window.late_arrivals += u32::from(Instant::now() + WINDOW / 2 >= window.end);

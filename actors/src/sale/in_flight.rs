@@ -34,7 +34,7 @@ impl InFlights {
     }
 
     /// Returns the callers of the proposal that is expected to commit next.
-    pub fn next_callers(&self) -> &[Caller] {
+    pub(crate) fn next_callers(&self) -> &[Caller] {
         self.proposals
             .front()
             .map_or(&[], |oldest| &oldest.callers[..])
@@ -55,27 +55,27 @@ impl InFlights {
     }
 
     /// The newest proposal that may free seats.
-    pub fn last_that_frees(&self) -> Option<u64> {
+    pub(crate) fn last_that_frees(&self) -> Option<u64> {
         Some(self.proposals.iter().rfind(|it| it.frees_seats)?.proposal)
     }
 
     /// The newest proposal that may free seats, or may contain the first attempt of a retried hold.
-    pub fn last_affecting_seats(&self) -> Option<u64> {
+    pub(crate) fn last_affecting_seats(&self) -> Option<u64> {
         let affects_seats = |it: &&InFlight| it.frees_seats || it.seat_requests > 0;
         Some(self.proposals.iter().rfind(affects_seats)?.proposal)
     }
 
     /// Returns the number of commands in flight that may take seats.
-    pub fn seat_requests(&self) -> usize {
+    pub(crate) fn seat_requests(&self) -> usize {
         self.proposals.iter().map(|it| it.seat_requests).sum()
     }
 
     /// Returns whether this proposal or an earlier one is still in flight.
-    pub fn has_any_up_to(&self, proposal: u64) -> bool {
+    pub(crate) fn has_any_up_to(&self, proposal: u64) -> bool {
         self.proposals.iter().any(|it| it.proposal <= proposal)
     }
 
-    pub fn time_out(&mut self, now: Instant) {
+    pub(crate) fn time_out(&mut self, now: Instant) {
         for in_flight in &mut self.proposals {
             in_flight.time_out(now);
         }
@@ -91,7 +91,7 @@ impl InFlight {
     }
 
     /// Answers `Unknown` to the callers whose deadline has passed, because their commands may still commit.
-    pub fn time_out(&mut self, now: Instant) {
+    pub(crate) fn time_out(&mut self, now: Instant) {
         for caller in &mut self.callers {
             // `planted(..)` switches on a deliberate bug for mutation tests.
             if caller.deadline <= now && planted(Bug::OverdueIsFailed) {
@@ -103,7 +103,7 @@ impl InFlight {
     }
 
     /// Returns whether every caller's deadline has passed. An internal proposal has no callers and is never overdue.
-    pub fn is_overdue(&self, now: Instant) -> bool {
+    pub(crate) fn is_overdue(&self, now: Instant) -> bool {
         !self.callers.is_empty() && self.callers.iter().all(|caller| caller.deadline <= now)
     }
 }

@@ -29,7 +29,7 @@ impl StateImage {
     }
 
     /// Returns whether the sale has ever stored personal data.
-    pub fn has_vault(&self) -> bool {
+    pub(crate) fn has_vault(&self) -> bool {
         match self {
             StateImage::Live(image) => image.has_vault(),
             StateImage::Frozen(frozen) => frozen.checkpoint.has_vault(),
@@ -122,7 +122,7 @@ impl Journal {
     }
 
     /// Loads the end of the journal into the CPU cache.
-    pub fn prefetch(&self) {
+    pub(crate) fn prefetch(&self) {
         black_box(self.chunks.last().map(|chunk| chunk.last().copied()));
     }
 
@@ -144,7 +144,7 @@ impl Journal {
         self.len += len;
     }
 
-    pub fn checkpoint_if_full(&mut self, sale: &Sale) {
+    pub(crate) fn checkpoint_if_full(&mut self, sale: &Sale) {
         if self.len > self.limit {
             *self = Journal::new(sale, self.bytes_max);
         }
@@ -152,7 +152,7 @@ impl Journal {
 
     /// Adopts a current image as the checkpoint if one would soon be needed anyway. A short journal declines it, so
     /// that an idle sale is not held in memory twice.
-    pub fn offer_checkpoint(&mut self, image: &Arc<SaleImage>) {
+    pub(crate) fn offer_checkpoint(&mut self, image: &Arc<SaleImage>) {
         if self.len > self.limit / 4 {
             *self = Journal::with_checkpoint(Arc::clone(image), self.bytes_max);
         }

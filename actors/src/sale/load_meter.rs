@@ -75,11 +75,11 @@ impl LoadMeter {
     }
 
     /// Records the time from arrival to answer for a number of commands.
-    pub fn record_latency(&mut self, commands: u32, elapsed: Duration) {
+    pub(crate) fn record_latency(&mut self, commands: u32, elapsed: Duration) {
         self.holds.add(elapsed, u64::from(commands));
     }
 
-    pub fn record_busy(&mut self, elapsed: Duration) {
+    pub(crate) fn record_busy(&mut self, elapsed: Duration) {
         self.busy += elapsed;
     }
 

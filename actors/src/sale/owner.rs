@@ -192,7 +192,7 @@ impl Owner {
     }
 
     /// Runs after a round of messages: proposes waiting calls and schedules the next tick.
-    pub fn finish_round(&mut self) {
+    pub(crate) fn finish_round(&mut self) {
         self.publish_changes();
         self.propose_when_due();
         self.start_refusal_barrier();
@@ -526,7 +526,7 @@ impl State {
         }
     }
 
-    pub fn from_body(body: StateImage, journal_bytes: usize) -> State {
+    pub(crate) fn from_body(body: StateImage, journal_bytes: usize) -> State {
         match body {
             StateImage::Frozen(frozen) => State::Frozen(Box::new(frozen)),
             StateImage::Archived(archived) => State::Archived(archived),

@@ -23,7 +23,7 @@ const CACHE_LINE_BYTES: usize = 64;
 
 impl Shared {
     /// Prefetches what a delivery updates. Its atomic operations would otherwise take their cache misses one by one.
-    pub fn prefetch(&self) {
+    pub(crate) fn prefetch(&self) {
         self.mailbox.prefetch();
         black_box((self.delivered.load(Relaxed), self.watchers.load(Relaxed)));
         black_box((

@@ -78,7 +78,7 @@ impl ParkedCalls {
     }
 
     /// Removes the calls whose deadline has passed, among those that wait for the next barrier.
-    pub fn take_overdue(&mut self, now: Instant) -> Vec<Calls> {
+    pub(crate) fn take_overdue(&mut self, now: Instant) -> Vec<Calls> {
         if self.arrived.iter().all(|it| it.calls.deadline > now) {
             return Vec::new();
         }

@@ -34,7 +34,7 @@ impl Caller {
     }
 
     /// Reads the call IDs and the receiver's reference count, only to load them into the CPU cache.
-    pub fn prefetch(&self) {
+    pub(crate) fn prefetch(&self) {
         std::hint::black_box((
             self.call_ids.get(0),
             self.answers.as_ref().map(Arc::strong_count),
@@ -45,7 +45,7 @@ impl Caller {
         self.answer_all(put_unknown);
     }
 
-    pub fn answer_failed(&mut self, reason: FailureReason, retry_after_ms: u32) {
+    pub(crate) fn answer_failed(&mut self, reason: FailureReason, retry_after_ms: u32) {
         self.answer_all(|call_id, out| put_failed(call_id, reason, retry_after_ms, out));
     }
 
@@ -97,7 +97,7 @@ impl Responder {
     }
 
     /// Returns whether any caller on this node is still waiting for this batch.
-    pub fn has_callers(&self) -> bool {
+    pub(crate) fn has_callers(&self) -> bool {
         self.current.is_some()
     }
 
@@ -113,12 +113,12 @@ impl Responder {
     }
 
     /// Like `put`, with the hold's price.
-    pub fn put_priced(&mut self, log_index: u64, done: &Done, price: &Price) {
+    pub(crate) fn put_priced(&mut self, log_index: u64, done: &Done, price: &Price) {
         self.put_with(|call_id, packed| put_priced(call_id, log_index, done, price, packed));
     }
 
     /// Like `put`, with the order's payment status.
-    pub fn put_payment(&mut self, log_index: u64, done: &Done, payment: &Payment) {
+    pub(crate) fn put_payment(&mut self, log_index: u64, done: &Done, payment: &Payment) {
         self.put_with(|call_id, packed| put_payment(call_id, log_index, done, payment, packed));
     }
 

@@ -88,7 +88,7 @@ pub struct Proof {
 
 /// The input of one tick of the admission actor.
 #[derive(Clone, Debug)]
-pub struct RoomSample {
+pub(crate) struct RoomSample {
     pub room: RoomView,
     /// The recent admission rate, at which a new leader resumes.
     pub recent_rate: u64,

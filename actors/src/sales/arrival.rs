@@ -224,7 +224,7 @@ impl RebuiltSale {
     }
 
     /// Returns whether the pieces hold personal data that the sale has erased since.
-    pub fn has_erased(&self) -> bool {
+    pub(crate) fn has_erased(&self) -> bool {
         self.sale.vault().header().erasures != self.erasures_before
     }
 }

@@ -372,7 +372,7 @@ fn check_text(body: &Bytes) {
     }
 }
 
-pub const WORDS: &[&str] = &[
+pub(crate) const WORDS: &[&str] = &[
     "\"name\":",
     "\"plan\":",
     "\"rules\":",

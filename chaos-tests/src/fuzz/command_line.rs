@@ -15,7 +15,7 @@ pub fn run(data: &[u8]) {
     }
 }
 
-pub const WORDS: &[&str] = &[
+pub(crate) const WORDS: &[&str] = &[
     "serve",
     "ctl",
     "demo",

@@ -45,7 +45,12 @@ fn assert_round_trip(request: &Request<'_>) {
 }
 
 /// Applies a command to two replicas, and asserts that they agree and keep the invariants.
-pub fn apply_to_both(sale: &mut Sale, replica: &mut Sale, at_ms: u64, request: &Request<'_>) {
+pub(crate) fn apply_to_both(
+    sale: &mut Sale,
+    replica: &mut Sale,
+    at_ms: u64,
+    request: &Request<'_>,
+) {
     let (mut changes, mut replicated) = (Vec::new(), Vec::new());
     let outcome = sale.apply(at_ms, request, &mut changes);
     assert!(!sale.is_changing());
@@ -56,7 +61,7 @@ pub fn apply_to_both(sale: &mut Sale, replica: &mut Sale, at_ms: u64, request: &
 }
 
 /// Asserts that exporting and restoring a sale does not change it.
-pub fn assert_restores(sale: &Sale) {
+pub(crate) fn assert_restores(sale: &Sale) {
     let state = sale.export();
     let hash = sale.full_hash();
     let restored = Sale::restore(state.clone()).expect("a sale's own state");

@@ -27,7 +27,7 @@ pub fn run(data: &[u8]) {
     }
 }
 
-pub const WORDS: &[&str] = &[
+pub(crate) const WORDS: &[&str] = &[
     "[node]",
     "[cluster]",
     "[[cluster.founders]]",

@@ -14,7 +14,7 @@ use onsale_proto::channel::v1::session_call::Call;
 use prost::Message;
 
 /// The authenticated caller, which the gateway writes into every record.
-pub const STAMP: CallerIdentity = CallerIdentity {
+pub(crate) const STAMP: CallerIdentity = CallerIdentity {
     partner: PartnerId(3),
     channel: ChannelId(4),
 };
@@ -397,7 +397,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
 }
 
 /// Encodes a message, prefixed with the byte that selects its type.
-pub fn tagged(kind: u8, message: &impl Message) -> Vec<u8> {
+pub(crate) fn tagged(kind: u8, message: &impl Message) -> Vec<u8> {
     let mut input = vec![kind];
     input.extend(message.encode_to_vec());
     input

@@ -148,7 +148,7 @@ fn valid_pass() -> String {
     sign(&[key()], &claims, NOW_MS).expect("there is a key")
 }
 
-pub const WORDS: &[&str] = &[
+pub(crate) const WORDS: &[&str] = &[
     "\"alg\":\"none\"",
     "\"alg\":\"EdDSA\"",
     "\"alg\":\"HS256\"",

@@ -58,7 +58,7 @@ fn assert_valid(imported: &Imported) {
     let _ = onsale_plan::write(&imported.seat_map);
 }
 
-pub const WORDS: &[&str] = &[
+pub(crate) const WORDS: &[&str] = &[
     "\"name\":",
     "\"categories\":",
     "\"zones\":",

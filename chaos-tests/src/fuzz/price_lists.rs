@@ -79,7 +79,7 @@ fn check_quotes(parsed: &PriceList) {
     }
 }
 
-pub const WORDS: &[&str] = &[
+pub(crate) const WORDS: &[&str] = &[
     "currency = \"EUR\"\n",
     "[[type]]\nid = \"a\"\n",
     "[prices]\nA = 1\n",

@@ -26,7 +26,7 @@ pub fn run(data: &[u8]) {
 }
 
 /// Restores a sale, repairing the snapshot's hash if necessary, and applies the records to it.
-pub fn restore_and_apply(mut contents: log::SaleContents, records: &[u8]) {
+pub(crate) fn restore_and_apply(mut contents: log::SaleContents, records: &[u8]) {
     let mut sale = match restore(&contents) {
         Ok(sale) => sale,
         Err(SnapshotDecodeError::Hash { restored, .. }) => {

@@ -21,7 +21,7 @@ use onsale_domain::{Money, Sale};
 use crate::layer1::prices;
 
 mod seasons;
-pub mod services;
+pub(crate) mod services;
 
 /// The log time of the first command, in Unix milliseconds.
 pub const START_MS: u64 = 1_795_000_000_000;
@@ -398,7 +398,7 @@ pub fn records() -> Vec<u8> {
 }
 
 /// Returns the sale after the first twelve sample commands, when it has holds and orders.
-pub fn sale_with_orders() -> Sale {
+pub(crate) fn sale_with_orders() -> Sale {
     let mut sale = sale(onsale_domain::sale::FIRST_LEVEL);
     let mut remaining = 12;
     commands(&mut |request| {

@@ -30,11 +30,11 @@ impl CallQueue {
         }
     }
 
-    pub fn next_ms(&self) -> Option<u64> {
+    pub(crate) fn next_ms(&self) -> Option<u64> {
         self.calls.keys().next().map(|(due_ms, _)| *due_ms)
     }
 
-    pub fn take_due(&mut self, now_ms: u64) -> Option<ScheduledCall> {
+    pub(crate) fn take_due(&mut self, now_ms: u64) -> Option<ScheduledCall> {
         let first = self.calls.first_entry()?;
         (first.key().0 <= now_ms).then(|| first.remove())
     }

@@ -17,12 +17,12 @@ use crate::layer1::faults::{Counts, Fault};
 use crate::layer1::plan::{FaultRates, Plan, Workload, rules};
 
 // The partner ID of each kind of caller. `RUSH` is the ordinary buyers, who take the best seats and pay.
-pub const RUSH: u32 = 1;
-pub const FAMILIES: u32 = 2;
-pub const HOARDERS: u32 = 3;
-pub const RESELLERS: u32 = 4;
-pub const BOTS: u32 = 5;
-pub const STAFF: u32 = 6;
+pub(crate) const RUSH: u32 = 1;
+pub(crate) const FAMILIES: u32 = 2;
+pub(crate) const HOARDERS: u32 = 3;
+pub(crate) const RESELLERS: u32 = 4;
+pub(crate) const BOTS: u32 = 5;
+pub(crate) const STAFF: u32 = 6;
 
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 
@@ -78,7 +78,7 @@ impl Crowd {
         in_10_000 > 0 && self.rng.random_range(0..10_000) < in_10_000
     }
 
-    pub fn next_call(&mut self) -> Call {
+    pub(crate) fn next_call(&mut self) -> Call {
         if self.call_count == 0 {
             return self.call(STAFF, Action::Open);
         }
@@ -342,7 +342,7 @@ impl Crowd {
     }
 
     /// Schedules a retry with the same key, after the caller got no response.
-    pub fn retry(&mut self, call: &Call) {
+    pub(crate) fn retry(&mut self, call: &Call) {
         let due_ms = self.now_ms + self.rng.random_range(10..60_000);
         self.queue.add(due_ms, call.clone(), None);
     }

@@ -100,7 +100,7 @@ impl Call {
 
 impl Action {
     /// Returns whether this simulation generates commands of the given kind.
-    pub const fn covers(kind: CommandKind) -> bool {
+    pub(crate) const fn covers(kind: CommandKind) -> bool {
         match kind {
             CommandKind::OpenSale
             | CommandKind::PauseSale

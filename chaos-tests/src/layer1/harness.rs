@@ -125,7 +125,7 @@ impl Harness {
     }
 
     /// Returns the earliest hold deadline on the leader.
-    pub fn next_deadline_ms(&self) -> Option<u64> {
+    pub(crate) fn next_deadline_ms(&self) -> Option<u64> {
         self.replicas[self.leader].sale.next_deadline_ms()
     }
 
@@ -158,7 +158,7 @@ impl Harness {
     }
 
     /// Lets every replica catch up, and runs the slow checks on it.
-    pub fn finish(&mut self) -> Result<(), Violation> {
+    pub(crate) fn finish(&mut self) -> Result<(), Violation> {
         let entries = usize::MAX;
         for replica in 0..self.replicas.len() {
             self.step(Event::Advance { replica, entries })?;

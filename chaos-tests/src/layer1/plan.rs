@@ -138,7 +138,7 @@ fn row(rng: &mut Rng, y: i32) -> RowPlan {
 }
 
 /// Returns the number of seats and standing places.
-pub fn total_capacity(venue: &Venue) -> u32 {
+pub(crate) fn total_capacity(venue: &Venue) -> u32 {
     let size = |section: &SectionPlan| match section {
         SectionPlan::Seated { rows, .. } => rows.iter().map(|row| row.seats.len() as u32).sum(),
         SectionPlan::General { capacity, .. } => *capacity,

@@ -23,7 +23,7 @@ pub struct Proposers {
 
 /// The outcome of proposing a command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Delivery {
+pub(crate) enum Delivery {
     Answered,
     AnswerLost,
     Discarded,
@@ -50,7 +50,7 @@ impl Proposers {
     }
 
     /// Returns the timestamp of the next command. The leader changes only between batches.
-    pub fn next_timestamp_ms(&mut self, true_ms: u64, faults: &mut Counts) -> u64 {
+    pub(crate) fn next_timestamp_ms(&mut self, true_ms: u64, faults: &mut Counts) -> u64 {
         if self.left_in_batch > 0 {
             self.left_in_batch -= 1;
             return self.stamp_ms;
@@ -95,7 +95,7 @@ impl Proposers {
         }
     }
 
-    pub fn delivery(&mut self, faults: &mut Counts) -> Delivery {
+    pub(crate) fn delivery(&mut self, faults: &mut Counts) -> Delivery {
         if self.chance(self.rates.discarded) {
             faults.count(Fault::ProposalDiscarded);
             return Delivery::Discarded;

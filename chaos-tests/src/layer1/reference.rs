@@ -22,7 +22,7 @@ use onsale_domain::rules::SaleRules;
 use onsale_domain::venue::Venue;
 
 use crate::layer1::entry::{Action, Call, LogEntry};
-pub use crate::layer1::reference::keys::COMMANDS_MAX;
+pub(crate) use crate::layer1::reference::keys::COMMANDS_MAX;
 use crate::layer1::reference::keys::Keys;
 use crate::layer1::reference::limits::Usage;
 use crate::layer1::reference::notes::Notes;

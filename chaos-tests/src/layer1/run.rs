@@ -109,7 +109,7 @@ pub fn run(seed: u64, commands: usize) -> Result<Report, Box<Failure>> {
 }
 
 /// Describes a caught panic.
-pub fn panic_text(panic: &(dyn std::any::Any + Send)) -> String {
+pub(crate) fn panic_text(panic: &(dyn std::any::Any + Send)) -> String {
     let text = panic
         .downcast_ref::<String>()
         .map(String::as_str)

@@ -13,7 +13,7 @@ use super::tally::Counts;
 /// The offered loads, as multiples of the capacity.
 pub const FACTORS: [f64; 7] = [0.1, 0.5, 0.8, 1.0, 2.0, 10.0, 100.0];
 /// The minimum goodput at the highest load, as a fraction of the peak.
-pub const GOODPUT_MIN: f64 = 0.9;
+pub(crate) const GOODPUT_MIN: f64 = 0.9;
 /// A point reports a shortfall if it sent less than this fraction of its intended load.
 const SENT_MIN: f64 = 0.8;
 /// A later response does not count as goodput. A node itself retries a call for this long.

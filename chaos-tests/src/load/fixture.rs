@@ -73,7 +73,7 @@ impl Cluster {
     }
 
     /// Restarts a killed node on the nodes' cores.
-    pub fn restart(&mut self, index: usize) -> anyhow::Result<()> {
+    pub(crate) fn restart(&mut self, index: usize) -> anyhow::Result<()> {
         pin(Cores::Nodes);
         let started = self.local.restart(index);
         pin(Cores::Load);

@@ -15,7 +15,7 @@ use super::fixture::Target;
 use super::tally::Tally;
 use crate::layer1::Rng;
 
-pub const CONNECTIONS: usize = 4;
+pub(crate) const CONNECTIONS: usize = 4;
 
 /// The arrival pattern and the behaviour of visitors.
 #[derive(Clone, Debug)]

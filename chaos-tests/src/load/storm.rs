@@ -29,8 +29,8 @@ pub enum Trigger {
 pub const BASE_LOAD: f64 = 0.5;
 const OVERLOAD: f64 = 10.0;
 /// The cluster has recovered when it serves this fraction of visitors within a second.
-pub const RECOVERED: f64 = 0.95;
-pub const RECOVERY_MAX: Duration = Duration::from_secs(10);
+pub(crate) const RECOVERED: f64 = 0.95;
+pub(crate) const RECOVERY_MAX: Duration = Duration::from_secs(10);
 /// Before the trigger, goodput must be at least this fraction of the offered load.
 const HEALTHY: f64 = 0.5;
 /// The length of the sliding window over which goodput is measured.

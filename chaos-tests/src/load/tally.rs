@@ -7,7 +7,7 @@ use std::ops::Range;
 use hdrhistogram::Histogram;
 use serde::Serialize;
 
-pub const SLOT_US: u64 = 100_000;
+pub(crate) const SLOT_US: u64 = 100_000;
 /// The latency limit of `Counts::at_once`.
 const AT_ONCE_US: u64 = 1_000_000;
 const LATENCY_MAX_US: u64 = 120_000_000;
@@ -98,7 +98,7 @@ impl Tally {
     }
 
     /// Records that a visitor was served.
-    pub fn record_served(&self, arrived_us: u64, now_us: u64) {
+    pub(crate) fn record_served(&self, arrived_us: u64, now_us: u64) {
         let at_once = now_us.saturating_sub(arrived_us) <= AT_ONCE_US;
         self.count(arrived_us, |counts| {
             counts.served += 1;
@@ -135,7 +135,7 @@ impl Tally {
         served as f64 * 1e6 / ((to - from).max(1) as f64 * SLOT_US as f64)
     }
 
-    pub fn latency_ms(&self, quantile: f64) -> f64 {
+    pub(crate) fn latency_ms(&self, quantile: f64) -> f64 {
         self.latency.borrow().value_at_quantile(quantile) as f64 / 1e3
     }
 }

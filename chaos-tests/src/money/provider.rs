@@ -50,7 +50,7 @@ pub(super) struct Charge {
 }
 
 impl Charge {
-    pub fn has_dispute(&self, stage: DisputeStage) -> bool {
+    pub(crate) fn has_dispute(&self, stage: DisputeStage) -> bool {
         self.dispute.is_some_and(|it| it.stage == stage)
     }
 

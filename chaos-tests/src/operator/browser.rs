@@ -10,7 +10,7 @@ use super::network::Network;
 const REDIRECTS_MAX: usize = 5;
 
 #[derive(Default)]
-pub struct Browser {
+pub(crate) struct Browser {
     cookies: BTreeMap<String, String>,
     /// The path and the hidden fields of the last page that opened.
     path: String,

@@ -86,7 +86,7 @@ impl Buyer {
     }
 
     /// Buys without a provider, as a shop that collects the money itself.
-    pub fn buy(&mut self, is_season: bool) -> Result<()> {
+    pub(crate) fn buy(&mut self, is_season: bool) -> Result<()> {
         let Some(index) = self.hold(is_season)? else {
             return Ok(());
         };
@@ -97,7 +97,7 @@ impl Buyer {
     }
 
     /// Places an order with a new email address, and returns the address.
-    pub fn buy_with_email(&mut self) -> Result<String> {
+    pub(crate) fn buy_with_email(&mut self) -> Result<String> {
         let is_season = false;
         self.buy(is_season)?;
         let email = format!("buyer-{}@example.org", self.purchases.len());
@@ -108,7 +108,7 @@ impl Buyer {
     }
 
     /// Starts a payment and leaves it open. A later call to `pay` completes it, possibly after a restart or disaster.
-    pub fn start_payment(&mut self, is_season: bool) -> Result<()> {
+    pub(crate) fn start_payment(&mut self, is_season: bool) -> Result<()> {
         let Some(index) = self.hold(is_season)? else {
             return Ok(());
         };
@@ -120,7 +120,7 @@ impl Buyer {
     }
 
     /// Pays the oldest open payment.
-    pub fn pay(&mut self) -> Result<()> {
+    pub(crate) fn pay(&mut self) -> Result<()> {
         let mut purchases = self.purchases.iter_mut();
         let open = purchases.find_map(|it| Some((it.payment_page.take()?, it)));
         let Some((page, purchase)) = open else {
@@ -229,7 +229,7 @@ impl Crowd {
     }
 
     /// Starts a burst and returns in the middle of it, so that calls are in flight during the operator's next step.
-    pub fn burst(&mut self) -> Result<()> {
+    pub(crate) fn burst(&mut self) -> Result<()> {
         self.pace.actions.store(0, Relaxed);
         self.threads.iter().for_each(|it| it.thread().unpark());
         retry_until("buyers are served", || {
@@ -245,7 +245,7 @@ impl Crowd {
     }
 
     /// Stops the buyers after their current action.
-    pub fn finish(&mut self) -> Result<()> {
+    pub(crate) fn finish(&mut self) -> Result<()> {
         self.pace.is_over.store(true, Relaxed);
         while let Some(thread) = self.threads.pop() {
             thread.thread().unpark();
@@ -256,7 +256,7 @@ impl Crowd {
     }
 
     /// Stops the buyers without waiting for their outstanding responses.
-    pub fn cut_off(&mut self) -> Result<()> {
+    pub(crate) fn cut_off(&mut self) -> Result<()> {
         self.shop.is_cut_off.store(true, Relaxed);
         self.finish()?;
         self.shop.is_cut_off.store(false, Relaxed);

@@ -11,7 +11,7 @@ use super::retry_until;
 use super::shop::Shop;
 
 #[derive(Default)]
-pub struct Feed {
+pub(crate) struct Feed {
     position: String,
     /// The event and ID of every order that was announced.
     orders: BTreeSet<(u64, Bytes)>,

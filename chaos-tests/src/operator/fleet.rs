@@ -18,7 +18,7 @@ use onsale_tools::local::provider::{Provider, RunningProvider};
 use super::network::{KEY, MACHINES, Network};
 use super::{TIMEOUT, now_ms, retry_until};
 
-pub const SALE_GROUPS: u64 = 2;
+pub(crate) const SALE_GROUPS: u64 = 2;
 const FOUNDERS: [u64; 3] = [1, 2, 3];
 
 pub struct Fleet {
@@ -97,21 +97,21 @@ impl Fleet {
         let _ = writeln!(&self.journal, "{time} {}", text.trim_end());
     }
 
-    pub fn data_dir(&self, node: u64) -> PathBuf {
+    pub(crate) fn data_dir(&self, node: u64) -> PathBuf {
         self.directory.join(format!("node-{node}"))
     }
 
-    pub fn backup_dir(&self) -> PathBuf {
+    pub(crate) fn backup_dir(&self) -> PathBuf {
         self.directory.join(format!("backup-{}", self.backups))
     }
 
     /// Switches `backup.to` to a new, empty directory in all configuration files written from now on.
-    pub fn next_backup(&mut self) {
+    pub(crate) fn next_backup(&mut self) {
         self.backups += 1;
     }
 
     /// Writes a node's configuration, using only keys that the older release also accepts.
-    pub fn configure(&self, node: u64) -> Result<PathBuf> {
+    pub(crate) fn configure(&self, node: u64) -> Result<PathBuf> {
         let file = self.data_dir(node).with_extension("toml");
         let lines = [
             &self.identities[&node],
@@ -127,7 +127,7 @@ impl Fleet {
     }
 
     /// Kills a node and removes its data. The directory is kept under another name for debugging.
-    pub fn wipe(&mut self, node: u64) -> Result<()> {
+    pub(crate) fn wipe(&mut self, node: u64) -> Result<()> {
         self.kill(node);
         let data = self.data_dir(node);
         if data.exists() {
@@ -138,7 +138,7 @@ impl Fleet {
     }
 
     /// Starts a node without data.
-    pub fn start_empty(&mut self, node: u64) -> Result<()> {
+    pub(crate) fn start_empty(&mut self, node: u64) -> Result<()> {
         self.wipe(node)?;
         self.uses_founders &= FOUNDERS.contains(&node);
         let membership = if self.uses_founders {
@@ -180,7 +180,7 @@ impl Fleet {
     }
 
     /// Starts a node without supervising it, so it is allowed to exit. Buyers call it like any other node.
-    pub fn boot(&self, node: u64) -> Result<Process> {
+    pub(crate) fn boot(&self, node: u64) -> Result<Process> {
         self.log(&format!("start node {node}"));
         self.network.booted.fetch_or(1 << node, Ordering::Relaxed);
         let [config, log, clock] =
@@ -204,7 +204,7 @@ impl Fleet {
     }
 
     /// Shifts a node's wall clock. A running node sees the change within a second.
-    pub fn set_clock(&self, node: u64, offset_s: i64) -> Result<()> {
+    pub(crate) fn set_clock(&self, node: u64, offset_s: i64) -> Result<()> {
         self.log(&format!("the clock of node {node} is off by {offset_s} s"));
         let [new, clock] = ["new", "clock"].map(|it| self.data_dir(node).with_extension(it));
         fs::write(&new, format!("{offset_s:+}\n"))?;
@@ -222,7 +222,7 @@ impl Fleet {
     }
 
     /// Stops a node with SIGTERM, and starts it with the present configuration and program.
-    pub fn restart(&mut self, node: u64) -> Result<()> {
+    pub(crate) fn restart(&mut self, node: u64) -> Result<()> {
         self.log(&format!("stop node {node}"));
         let process = self.processes.remove(&node).context("not running")?;
         let status = process.terminate(TIMEOUT)?;
@@ -240,7 +240,7 @@ impl Fleet {
     }
 
     /// Starts `onsale ctl`. Spaces separate the arguments, except between single quotes.
-    pub fn spawn_ctl(&self, node: u64, line: &str) -> Result<Command> {
+    pub(crate) fn spawn_ctl(&self, node: u64, line: &str) -> Result<Command> {
         let url = format!("http://{}", self.network.http_address(node));
         let mut arguments = vec!["ctl", "--url", &url, "--key", KEY];
         for (index, part) in line.split('\'').enumerate() {
@@ -255,7 +255,7 @@ impl Fleet {
 
     /// Returns a hook for `ctl rollout --run`. It writes the node's ID to a file, and waits until `finish` has
     /// restarted that node.
-    pub fn restart_hook(&self) -> String {
+    pub(crate) fn restart_hook(&self) -> String {
         let directory = &self.directory;
         format!(
             "cd {directory:?}; echo $ROLLOUT_NODE >next; mv next due; timeout 120 sh -c \"while [ -e due ]; do sleep 0.2; done\""
@@ -263,7 +263,7 @@ impl Fleet {
     }
 
     /// Waits for a command. Returns its output, as an error if it failed.
-    pub fn finish(&mut self, mut command: Command) -> Result<String> {
+    pub(crate) fn finish(&mut self, mut command: Command) -> Result<String> {
         let due = self.directory.join("due");
         let status = retry_until("the command ends", || {
             if let Ok(node) = fs::read_to_string(&due) {
@@ -287,7 +287,7 @@ impl Fleet {
     }
 
     /// Retries until an attempt succeeds. Fails immediately if a node exits unexpectedly.
-    pub fn retry_until<T>(
+    pub(crate) fn retry_until<T>(
         &mut self,
         goal: &str,
         mut attempt: impl FnMut(&mut Fleet) -> Result<T>,
@@ -302,14 +302,14 @@ impl Fleet {
         })
     }
 
-    pub fn await_ready(&mut self, node: u64) -> Result<()> {
+    pub(crate) fn await_ready(&mut self, node: u64) -> Result<()> {
         self.retry_until(&format!("node {node} is ready"), |fleet| {
             fleet.network.send(node, "/readyz", None).map(drop)
         })
     }
 
     /// Waits until every group meets a condition, and returns the groups.
-    pub fn await_groups(
+    pub(crate) fn await_groups(
         &mut self,
         goal: &str,
         is_met: impl Fn(&GroupView) -> bool,
@@ -325,7 +325,7 @@ impl Fleet {
     }
 
     /// Waits until every group has a leader, only members vote, and three or more members tolerate a failure.
-    pub fn await_redundancy(&mut self) -> Result<Vec<GroupView>> {
+    pub(crate) fn await_redundancy(&mut self) -> Result<Vec<GroupView>> {
         let members = self.members.clone();
         members
             .iter()

@@ -13,8 +13,8 @@ use ureq::http::{Request, Response};
 
 use super::TIMEOUT;
 
-pub const KEY: &str = "the-key-of-the-seeded-operator";
-pub const MACHINES: RangeInclusive<u64> = 1..=6;
+pub(crate) const KEY: &str = "the-key-of-the-seeded-operator";
+pub(crate) const MACHINES: RangeInclusive<u64> = 1..=6;
 
 pub struct Network {
     host: Ipv4Addr,
@@ -26,7 +26,7 @@ pub struct Network {
 }
 
 impl Network {
-    pub fn claim() -> Result<Network> {
+    pub(crate) fn claim() -> Result<Network> {
         let mut rng: StdRng = rand::make_rng();
         let claimed = (0..100).find_map(|_| {
             let [b, c, d] = [(); 3].map(|()| rng.random_range(1..255));
@@ -47,7 +47,7 @@ impl Network {
         })
     }
 
-    pub fn partner_address(&self, node: u64) -> String {
+    pub(crate) fn partner_address(&self, node: u64) -> String {
         format!("{}:{}", self.host, 6_100 + node)
     }
 
@@ -55,16 +55,16 @@ impl Network {
         format!("{}:{}", self.host, 6_200 + node)
     }
 
-    pub fn peer_address(&self, node: u64) -> String {
+    pub(crate) fn peer_address(&self, node: u64) -> String {
         format!("{}:{}", self.host, 6_300 + node)
     }
 
-    pub fn shop_address(&self, node: u64) -> String {
+    pub(crate) fn shop_address(&self, node: u64) -> String {
         format!("{}:{}", self.host, 6_400 + node)
     }
 
     /// Returns the configuration keys that identify a node.
-    pub fn identity_config(&self, node: u64) -> String {
+    pub(crate) fn identity_config(&self, node: u64) -> String {
         let peer = self.peer_address(node);
         let partner = self.partner_address(node);
         let http = self.http_address(node);
@@ -74,7 +74,7 @@ impl Network {
     }
 
     /// Picks a running machine round-robin, like a load balancer without health checks.
-    pub fn round_robin(&self, counter: usize) -> Option<u64> {
+    pub(crate) fn round_robin(&self, counter: usize) -> Option<u64> {
         let booted = self.booted.load(Ordering::Relaxed);
         let index = counter.checked_rem(booted.count_ones() as usize)?;
         MACHINES.filter(|node| booted & (1 << node) != 0).nth(index)

@@ -62,11 +62,11 @@ impl Fact {
         }
     }
 
-    pub fn is_certain(self) -> bool {
+    pub(crate) fn is_certain(self) -> bool {
         matches!(self, Fact::Since(_))
     }
 
-    pub fn allow_loss_from(&mut self, from_ms: u64) {
+    pub(crate) fn allow_loss_from(&mut self, from_ms: u64) {
         if matches!(*self, Fact::Since(at_ms) if at_ms >= from_ms) {
             *self = Fact::Maybe;
         }
@@ -74,7 +74,7 @@ impl Fact {
 }
 
 impl Purchase {
-    pub fn id_bytes(&self) -> Bytes {
+    pub(crate) fn id_bytes(&self) -> Bytes {
         Bytes::copy_from_slice(&self.id.to_be_bytes())
     }
 
@@ -83,16 +83,16 @@ impl Purchase {
         format!("{}-{:032x}", self.events[0], self.id)
     }
 
-    pub fn is_season(&self) -> bool {
+    pub(crate) fn is_season(&self) -> bool {
         self.events.len() > 1
     }
 
-    pub fn is_uncertain(&self) -> bool {
+    pub(crate) fn is_uncertain(&self) -> bool {
         [self.payment, self.order, self.refund].contains(&Fact::Maybe)
     }
 
     /// Allows the cluster to have lost what it acknowledged from this time on.
-    pub fn allow_loss_from(&mut self, from_ms: u64) {
+    pub(crate) fn allow_loss_from(&mut self, from_ms: u64) {
         for fact in [
             &mut self.payment,
             &mut self.order,
@@ -104,7 +104,7 @@ impl Purchase {
     }
 
     /// Returns the tickets that were not refunded.
-    pub fn valid_tickets(&self) -> impl Iterator<Item = &Ticket> {
+    pub(crate) fn valid_tickets(&self) -> impl Iterator<Item = &Ticket> {
         // A partial refund returns only the first ticket, whose number ends in `-1`.
         self.tickets.iter().filter(|ticket| {
             self.refund == Fact::No || (self.is_refund_partial && !ticket.number.ends_with("-1"))
@@ -112,7 +112,7 @@ impl Purchase {
     }
 
     /// Returns the number of tickets that the order has if it exists.
-    pub fn ticket_count(&self) -> usize {
+    pub(crate) fn ticket_count(&self) -> usize {
         match self.refund {
             Fact::No => self.seats * self.events.len(),
             _ if self.is_refund_partial => self.seats - 1,

@@ -97,7 +97,7 @@ impl Runner {
     }
 
     /// Sends a request once, and returns the status and the body.
-    pub fn send_once(&mut self, node: u64, request: &str) -> Result<(u16, Value)> {
+    pub(crate) fn send_once(&mut self, node: u64, request: &str) -> Result<(u16, Value)> {
         self.send(node, request, self.shop.new_id())
     }
 
@@ -138,7 +138,7 @@ impl Runner {
 
     /// Replaces each `${name}`. Fails if a variable is not set. `${uuid}` is a new ID, and `${N days}` is the time N
     /// days from now, rounded down to a minute.
-    pub fn expand(&self, text: &str) -> Result<String> {
+    pub(crate) fn expand(&self, text: &str) -> Result<String> {
         let mut parts = text.split("${");
         let mut filled = String::from(parts.next().unwrap_or_default());
         for part in parts {

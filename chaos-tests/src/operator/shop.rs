@@ -35,9 +35,9 @@ use super::network::{KEY, MACHINES, Network};
 use super::purchase::{Fact, Purchase, Ticket};
 use super::{TIMEOUT, retry_until};
 
-pub const SEATS_PER_SECTION: u32 = 100;
-pub const FULL_PRICE: i64 = 3_000;
-pub const PROMO_PRICE: i64 = 2_400;
+pub(crate) const SEATS_PER_SECTION: u32 = 100;
+pub(crate) const FULL_PRICE: i64 = 3_000;
+pub(crate) const PROMO_PRICE: i64 = 2_400;
 const PRICES: &str = r#"
 currency = "EUR"
 [[type]]
@@ -113,7 +113,7 @@ impl Shop {
         })
     }
 
-    pub fn new_id(&self) -> u128 {
+    pub(crate) fn new_id(&self) -> u128 {
         let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
         keys.tick(tokio::time::Instant::now());
         u128::from_be_bytes(keys.next_id())
@@ -143,7 +143,7 @@ impl Shop {
         Ok(call!(self, SeasonServiceClient::hold_season, request).is_some())
     }
 
-    pub fn confirm(&self, purchase: &Purchase) -> Result<bool> {
+    pub(crate) fn confirm(&self, purchase: &Purchase) -> Result<bool> {
         let (event_id, idempotency_key) = (purchase.events[0], self.new_key());
         let (hold_id, order_id) = (purchase.id_bytes(), purchase.id_bytes());
         let payment_reference = purchase.reference();
@@ -172,7 +172,7 @@ impl Shop {
     }
 
     /// Returns the page on which the buyer pays.
-    pub fn start_payment(&self, purchase: &Purchase) -> Result<String> {
+    pub(crate) fn start_payment(&self, purchase: &Purchase) -> Result<String> {
         let start = pb::StartPaymentRequest {
             event_id: purchase.events[0],
             idempotency_key: self.new_key(),
@@ -215,7 +215,7 @@ impl Shop {
     }
 
     /// Waits until every event has carried out the last decision about a season ticket.
-    pub fn await_season(&self, purchase: &Purchase) -> Result<()> {
+    pub(crate) fn await_season(&self, purchase: &Purchase) -> Result<()> {
         if !purchase.is_season() {
             return Ok(());
         }
@@ -294,7 +294,7 @@ impl Shop {
         })
     }
 
-    pub fn set_email(&self, purchase: &Purchase, email: &str) -> Result<bool> {
+    pub(crate) fn set_email(&self, purchase: &Purchase, email: &str) -> Result<bool> {
         let request = pb::DescribeOrderRequest {
             event_id: purchase.events[0],
             idempotency_key: self.new_key(),
@@ -308,7 +308,7 @@ impl Shop {
         Ok(call!(self, AfterSaleServiceClient::describe_order, request).is_some())
     }
 
-    pub fn read_feed(&self, position: &str) -> Result<pb::ReadFeedResponse> {
+    pub(crate) fn read_feed(&self, position: &str) -> Result<pb::ReadFeedResponse> {
         let request = pb::ReadFeedRequest {
             position: position.into(),
             limit: 0,
@@ -318,7 +318,7 @@ impl Shop {
     }
 
     /// Creates a webhook that is paused, so that sales do not change its state.
-    pub fn create_webhook(&self, url: String) -> Result<()> {
+    pub(crate) fn create_webhook(&self, url: String) -> Result<()> {
         let request = pb::CreateWebhookRequest {
             idempotency_key: self.new_key(),
             url,
@@ -339,7 +339,7 @@ impl Shop {
     }
 
     /// Returns whether one node answers a read with the shop's key.
-    pub fn is_served_by(&self, node: u64) -> bool {
+    pub(crate) fn is_served_by(&self, node: u64) -> bool {
         let request = pb::GetSeatsRequest {
             event_id: self.events[0],
             linearizable: false,
@@ -348,7 +348,7 @@ impl Shop {
         self.runtime.block_on(client.get_seats(request)).is_ok()
     }
 
-    pub fn http(&self, path: &str, body: Option<&Value>) -> Result<Value> {
+    pub(crate) fn http(&self, path: &str, body: Option<&Value>) -> Result<Value> {
         let text = self.retry(path, |node| self.network.send(node, path, body))?;
         Ok(serde_json::from_str(&text)?)
     }
@@ -388,7 +388,7 @@ impl Shop {
 
 /// The error of a call whose outcome stays unknown because of a disaster.
 #[derive(Debug)]
-pub struct CutOff;
+pub(crate) struct CutOff;
 
 impl std::fmt::Display for CutOff {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {

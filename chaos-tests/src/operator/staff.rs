@@ -101,7 +101,7 @@ impl Staff {
 
     /// After a restore to the state `point`, allows the differences that the command's `output` has announced. Each
     /// rule in `listed` maps a line of output to the fields that may then be undone or altered.
-    pub fn allow_listed(&mut self, point: State, output: &str) {
+    pub(crate) fn allow_listed(&mut self, point: State, output: &str) {
         for event in self.runner.events() {
             for rule in &self.features.state.listed {
                 let patterns = self.expand(&[format!("*{}*", rule.line)], &event);
@@ -118,7 +118,7 @@ impl Staff {
     }
 
     /// Returns the events that should be on sale.
-    pub fn open_events(&self) -> Vec<String> {
+    pub(crate) fn open_events(&self) -> Vec<String> {
         let phase = |event: &String| {
             self.expected
                 .get(&format!("GET /v1/events/{event}"))?

@@ -87,7 +87,7 @@ pub struct Node {
 
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Recovery on a busy machine may take a while.
-pub const READY_TIMEOUT: Duration = Duration::from_secs(60);
+pub(crate) const READY_TIMEOUT: Duration = Duration::from_secs(60);
 /// A killed process exits within this time, unless it is blocked on a frozen disk.
 const KILL_TIMEOUT: Duration = Duration::from_secs(20);
 
@@ -246,7 +246,7 @@ impl Cluster {
     }
 
     /// Starts a node's process without waiting for it to be ready.
-    pub fn launch(&mut self, at: usize) -> Result<(), BoxError> {
+    pub(crate) fn launch(&mut self, at: usize) -> Result<(), BoxError> {
         let (config, log) = (self.file(at, "toml"), self.file(at, "log"));
         let mut environment = Vec::new();
         if let (true, Some(library)) = (self.plan.fake_clocks, &self.facilities.fake_time) {
@@ -277,7 +277,7 @@ impl Cluster {
     }
 
     /// Shifts a node's wall clock by an offset in seconds, such as `+7200` or `-7200`.
-    pub fn shift_clock(&self, at: usize, offset: &str) -> Result<(), BoxError> {
+    pub(crate) fn shift_clock(&self, at: usize, offset: &str) -> Result<(), BoxError> {
         // libfaketime rereads the file on every clock call. Renaming ensures that it never sees a half-written one.
         let (wall, draft) = (self.file(at, "wall"), self.file(at, "draft"));
         std::fs::write(&draft, format!("{offset}\n"))?;
@@ -293,19 +293,19 @@ impl Cluster {
     }
 
     /// Kills several nodes as nearly simultaneously as possible, and waits for them to exit.
-    pub fn kill_all_of(&mut self, nodes: &[usize]) -> Result<(), BoxError> {
+    pub(crate) fn kill_all_of(&mut self, nodes: &[usize]) -> Result<(), BoxError> {
         self.send_kill(nodes);
         self.reap_all(nodes)
     }
 
-    pub fn send_kill(&self, nodes: &[usize]) {
+    pub(crate) fn send_kill(&self, nodes: &[usize]) {
         for at in nodes {
             self.signal(*at, libc::SIGKILL);
         }
     }
 
     /// Waits for killed processes to exit.
-    pub fn reap_all(&mut self, nodes: &[usize]) -> Result<(), BoxError> {
+    pub(crate) fn reap_all(&mut self, nodes: &[usize]) -> Result<(), BoxError> {
         nodes.iter().try_for_each(|at| self.reap(*at))
     }
 
@@ -318,14 +318,14 @@ impl Cluster {
         Ok(())
     }
 
-    pub fn signal(&self, at: usize, signal: libc::c_int) {
+    pub(crate) fn signal(&self, at: usize, signal: libc::c_int) {
         if let Some(process) = &self.nodes[at].process {
             process.signal(signal);
         }
     }
 
     /// Sends SIGTERM, and fails unless the node shuts down cleanly.
-    pub fn terminate(&mut self, at: usize, timeout: Duration) -> Result<(), BoxError> {
+    pub(crate) fn terminate(&mut self, at: usize, timeout: Duration) -> Result<(), BoxError> {
         let Some(mut process) = self.nodes[at].process.take() else {
             return Ok(());
         };
@@ -345,7 +345,7 @@ impl Cluster {
     }
 
     /// Returns the exit status if a node has exited. The node then no longer counts as running.
-    pub fn exit_status(&mut self, at: usize) -> Result<Option<ExitStatus>, BoxError> {
+    pub(crate) fn exit_status(&mut self, at: usize) -> Result<Option<ExitStatus>, BoxError> {
         let Some(process) = &mut self.nodes[at].process else {
             return Ok(None);
         };
@@ -356,41 +356,25 @@ impl Cluster {
         Ok(status)
     }
 
-    /// Waits for a node to exit by itself. Returns `None` on timeout.
-    pub fn wait_exit(
-        &mut self,
-        at: usize,
-        timeout: Duration,
-    ) -> Result<Option<ExitStatus>, BoxError> {
-        let deadline = Instant::now() + timeout;
-        loop {
-            let status = self.exit_status(at)?;
-            if status.is_some() || Instant::now() > deadline {
-                return Ok(status);
-            }
-            std::thread::sleep(POLL_INTERVAL);
-        }
-    }
-
-    pub fn is_running(&self, at: usize) -> bool {
+    pub(crate) fn is_running(&self, at: usize) -> bool {
         self.nodes[at].process.is_some()
     }
 
-    pub fn running(&self) -> Vec<usize> {
+    pub(crate) fn running(&self) -> Vec<usize> {
         (0..self.nodes.len())
             .filter(|at| self.is_running(*at))
             .collect()
     }
 
     /// Waits until every running node is ready. Fails if one exits.
-    pub fn wait_ready(&mut self, timeout: Duration) -> Result<(), BoxError> {
+    pub(crate) fn wait_ready(&mut self, timeout: Duration) -> Result<(), BoxError> {
         let deadline = Instant::now() + timeout;
         self.running().into_iter().try_for_each(|at| {
             self.wait_one_ready(at, deadline.saturating_duration_since(Instant::now()))
         })
     }
 
-    pub fn wait_one_ready(&mut self, at: usize, timeout: Duration) -> Result<(), BoxError> {
+    pub(crate) fn wait_one_ready(&mut self, at: usize, timeout: Duration) -> Result<(), BoxError> {
         let (id, deadline) = (at + 1, Instant::now() + timeout);
         loop {
             if let Some(status) = self.exit_status(at)? {
@@ -415,7 +399,7 @@ impl Cluster {
     }
 
     /// Returns an HTTP API client that uses only the given nodes.
-    pub fn api_of(&self, nodes: &[usize]) -> Api {
+    pub(crate) fn api_of(&self, nodes: &[usize]) -> Api {
         let addresses = nodes
             .iter()
             .map(|at| self.nodes[*at].http_address.clone())
@@ -428,7 +412,7 @@ impl Cluster {
     }
 
     /// Returns the address at which buyers reach each node.
-    pub fn partner_addresses(&self) -> Vec<String> {
+    pub(crate) fn partner_addresses(&self) -> Vec<String> {
         let address = |node: &Node| match &node.proxy {
             Some(proxy) => proxy.address().to_owned(),
             None => node.partner_address.clone(),
@@ -446,16 +430,16 @@ impl Cluster {
         disk.ok_or_else(|| box_error("there is no disk"))
     }
 
-    pub fn data_dir(&self, at: usize) -> PathBuf {
+    pub(crate) fn data_dir(&self, at: usize) -> PathBuf {
         self.nodes[at].dir.join("data")
     }
 
-    pub fn log_of(&self, at: usize) -> String {
+    pub(crate) fn log_of(&self, at: usize) -> String {
         std::fs::read_to_string(self.file(at, "log")).unwrap_or_default()
     }
 
     /// Returns what a node has logged since its present binary was installed.
-    pub fn log_of_binary(&self, at: usize) -> String {
+    pub(crate) fn log_of_binary(&self, at: usize) -> String {
         let log = self.log_of(at);
         log.get(self.nodes[at].log_offset..)
             .unwrap_or_default()

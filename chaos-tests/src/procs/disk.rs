@@ -57,19 +57,19 @@ impl Disk {
     }
 
     /// Simulates a power cut: unsynced data is lost, and all further writes fail.
-    pub fn cut_power(&self) -> io::Result<()> {
+    pub(crate) fn cut_power(&self) -> io::Result<()> {
         let mut flags = NO_LOG_FLUSH;
         ioctl(&self.dir, EXT4_IOC_SHUTDOWN, &raw mut flags)
     }
 
     /// Remounts the disk after a power cut. No process may have a file open on it.
-    pub fn restore_power(&self) -> Result<(), BoxError> {
+    pub(crate) fn restore_power(&self) -> Result<(), BoxError> {
         unmount(&self.dir)?;
         self.mount()
     }
 
     /// Replaces the disk with an empty one.
-    pub fn replace(&self, mib: u64) -> Result<(), BoxError> {
+    pub(crate) fn replace(&self, mib: u64) -> Result<(), BoxError> {
         unmount(&self.dir)?;
         std::fs::remove_file(&self.image)?;
         format_image(&self.image, mib)?;
@@ -78,7 +78,7 @@ impl Disk {
 
     /// Makes writes block uninterruptibly until `thaw`. A watchdog thaws the disk after `limit`, even if this process
     /// has died.
-    pub fn freeze(&mut self, limit: Duration) -> Result<(), BoxError> {
+    pub(crate) fn freeze(&mut self, limit: Duration) -> Result<(), BoxError> {
         let mut watchdog = Command::new("sh");
         watchdog
             .args(["-c", "sleep \"$1\" && exec fsfreeze --unfreeze \"$2\""])
@@ -96,7 +96,7 @@ impl Disk {
     }
 
     /// Does nothing if the disk is not frozen.
-    pub fn thaw(&mut self) -> Result<(), BoxError> {
+    pub(crate) fn thaw(&mut self) -> Result<(), BoxError> {
         if let Some(mut watchdog) = self.watchdog.take() {
             // An error means that the watchdog has already thawed the disk.
             let _ = thaw(&self.dir);
@@ -109,7 +109,7 @@ impl Disk {
     }
 
     /// Allocates all free space, and returns the number of bytes allocated.
-    pub fn fill(&self) -> io::Result<u64> {
+    pub(crate) fn fill(&self) -> io::Result<u64> {
         let file = File::create(self.ballast())?;
         let mut size: u64 = 0;
         let mut step: i64 = 16 << 20;
@@ -125,7 +125,7 @@ impl Disk {
         Ok(size)
     }
 
-    pub fn remove_ballast(&self) -> io::Result<()> {
+    pub(crate) fn remove_ballast(&self) -> io::Result<()> {
         std::fs::remove_file(self.ballast())
     }
 
@@ -134,7 +134,7 @@ impl Disk {
     }
 
     /// `major:minor` of the loop device.
-    pub fn device(&self) -> io::Result<String> {
+    pub(crate) fn device(&self) -> io::Result<String> {
         let device = std::fs::metadata(&self.dir)?.dev();
         Ok(format!("{}:{}", libc::major(device), libc::minor(device)))
     }
@@ -147,11 +147,11 @@ fn format_image(image: &Path, mib: u64) -> Result<(), BoxError> {
     Ok(())
 }
 
-pub fn thaw(dir: &Path) -> io::Result<()> {
+pub(crate) fn thaw(dir: &Path) -> io::Result<()> {
     ioctl(dir, FITHAW, std::ptr::null_mut())
 }
 
-pub fn unmount(dir: &Path) -> io::Result<()> {
+pub(crate) fn unmount(dir: &Path) -> io::Result<()> {
     let path = CString::new(dir.as_os_str().as_bytes())?;
     // SAFETY: the path is a NUL-terminated string.
     match unsafe { libc::umount2(path.as_ptr(), 0) } {

@@ -84,7 +84,7 @@ impl Facilities {
     }
 
     /// Returns whether each node gets its own network namespace. Otherwise all nodes use loopback.
-    pub fn has_namespaces(&self) -> bool {
+    pub(crate) fn has_namespaces(&self) -> bool {
         self.namespaces && self.filter
     }
 

@@ -50,7 +50,7 @@ pub enum Kind {
 
 /// How a fault is injected and healed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Mechanism {
+pub(crate) enum Mechanism {
     Kill,
     Pause,
     /// Firewall rules. Healing one such fault removes the rules of all of them.
@@ -156,7 +156,7 @@ impl Kind {
         }
     }
 
-    pub fn mechanism(self) -> Mechanism {
+    pub(crate) fn mechanism(self) -> Mechanism {
         match self {
             Kind::KillLeader | Kind::KillFollower | Kind::KillMajority | Kind::KillAll => {
                 Mechanism::Kill

@@ -19,7 +19,7 @@ pub enum Rule {
 
 /// The rules of all nodes, by node index.
 #[derive(Default)]
-pub struct Filter {
+pub(crate) struct Filter {
     rules: BTreeMap<usize, Vec<Rule>>,
 }
 

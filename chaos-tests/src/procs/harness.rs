@@ -109,12 +109,12 @@ impl Harness {
         Ok(harness)
     }
 
-    pub fn count_fault(&mut self, kind: Kind, times: u64) {
+    pub(crate) fn count_fault(&mut self, kind: Kind, times: u64) {
         *self.counts.entry(kind).or_default() += times;
     }
 
     /// Lets the sale run for a while. Fails if the run has passed its deadline.
-    pub fn run_for(&self, time: Duration) -> Result<(), BoxError> {
+    pub(crate) fn run_for(&self, time: Duration) -> Result<(), BoxError> {
         std::thread::sleep(time);
         if Instant::now() > self.deadline {
             Err(box_error("the run has exceeded its time limit"))
@@ -124,7 +124,7 @@ impl Harness {
     }
 
     /// Injects one fault, and ends it after `time`.
-    pub fn inject(&mut self, kind: Kind, time: Duration) -> Result<(), BoxError> {
+    pub(crate) fn inject(&mut self, kind: Kind, time: Duration) -> Result<(), BoxError> {
         let Some(active) = self.begin_fault(kind)? else {
             return Err(box_error(format!("{} cannot begin", kind.name())));
         };
@@ -133,20 +133,20 @@ impl Harness {
         result
     }
 
-    pub fn wait_until_selling(&self) -> Result<(), BoxError> {
+    pub(crate) fn wait_until_selling(&self) -> Result<(), BoxError> {
         self.shop
             .wait_for_writes(LIVENESS_WRITES, LIVENESS_TIMEOUT)?;
         Ok(())
     }
 
     /// Returns the running nodes that no fault affects.
-    pub fn healthy(&self) -> Vec<usize> {
+    pub(crate) fn healthy(&self) -> Vec<usize> {
         let mut healthy = self.cluster.running();
         healthy.retain(|index| !self.faulted.contains(index));
         healthy
     }
 
-    pub fn random_healthy(&mut self) -> Option<usize> {
+    pub(crate) fn random_healthy(&mut self) -> Option<usize> {
         let healthy = self.healthy();
         (!healthy.is_empty()).then(|| healthy[self.rng.random_range(0..healthy.len())])
     }
@@ -167,7 +167,7 @@ impl Harness {
         }
     }
 
-    pub fn random_follower(&mut self) -> Result<usize, BoxError> {
+    pub(crate) fn random_follower(&mut self) -> Result<usize, BoxError> {
         let leader = self.leader()?;
         let mut others = self.healthy();
         others.retain(|index| *index != leader);
@@ -179,7 +179,7 @@ impl Harness {
     }
 
     /// Restarts a node if it is down, unless it was removed from the cluster.
-    pub fn ensure_running(&mut self, index: usize) -> Result<(), BoxError> {
+    pub(crate) fn ensure_running(&mut self, index: usize) -> Result<(), BoxError> {
         self.cluster.exit_status(index)?;
         if !self.cluster.is_running(index) && !self.retired.contains(&index) {
             self.cluster.launch(index)?;
@@ -188,7 +188,7 @@ impl Harness {
     }
 
     /// Records a violation for each process that has exited without cause, and restarts it.
-    pub fn check_exits(&mut self, may_exit: &[usize]) -> Result<(), BoxError> {
+    pub(crate) fn check_exits(&mut self, may_exit: &[usize]) -> Result<(), BoxError> {
         for index in 0..self.cluster.nodes.len() {
             if may_exit.contains(&index) || self.faulted.contains(&index) {
                 continue;
@@ -205,14 +205,14 @@ impl Harness {
     }
 
     /// Records an error that ends the run early. The caller should still call `finish`.
-    pub fn abort(&mut self, reason: &BoxError) {
+    pub(crate) fn abort(&mut self, reason: &BoxError) {
         self.violations.push(error_chain(reason));
         self.was_aborted = true;
     }
 
     /// Ends the active faults, and checks that the cluster recovers, sells, converges and is consistent. The fault
     /// counts are reported even if that fails.
-    pub fn finish(mut self, active: Vec<ActiveFault>) -> RunResult {
+    pub(crate) fn finish(mut self, active: Vec<ActiveFault>) -> RunResult {
         for fault in active {
             if let Err(error) = self.end_fault(fault) {
                 self.abort(&error);

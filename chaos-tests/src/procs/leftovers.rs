@@ -224,7 +224,7 @@ fn owned_cleanup_dir() -> io::Result<PathBuf> {
 }
 
 /// Returns a process's start time in ticks since boot, which distinguishes processes with the same PID.
-pub fn start_time(pid: i32) -> Option<u64> {
+pub(crate) fn start_time(pid: i32) -> Option<u64> {
     stat_field(pid, 19)?.parse().ok()
 }
 

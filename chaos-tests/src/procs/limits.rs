@@ -26,7 +26,7 @@ impl Controller {
     }
 
     /// Returns whether this process can create cgroups under the controller.
-    pub fn is_available(self) -> bool {
+    pub(crate) fn is_available(self) -> bool {
         let name = format!("onsale-{}-probe", std::process::id());
         let probe = self.dir().join(name);
         self.dir().join("cgroup.procs").exists()
@@ -59,7 +59,7 @@ impl Limits {
     }
 
     /// Opens each group's `cgroup.procs`. A process joins a group by writing "0" to that file.
-    pub fn procs_files(&self) -> io::Result<Vec<File>> {
+    pub(crate) fn procs_files(&self) -> io::Result<Vec<File>> {
         let open = |path: PathBuf| OpenOptions::new().write(true).open(path);
         let paths = self.groups.iter().map(|(_, dir)| dir.join("cgroup.procs"));
         paths.map(open).collect()
@@ -74,7 +74,7 @@ impl Limits {
     }
 
     /// Removes the memory and CPU limits.
-    pub fn reset(&self) {
+    pub(crate) fn reset(&self) {
         // An error means that the controller is unavailable, so there is no limit to remove.
         let _ = self.set(Controller::Memory, "memory.limit_in_bytes", "-1");
         let _ = self.set(Controller::Cpu, "cpu.cfs_quota_us", "-1");

@@ -30,12 +30,12 @@ impl Namespace {
         &self.name
     }
 
-    pub fn descriptor(&self) -> RawFd {
+    pub(crate) fn descriptor(&self) -> RawFd {
         self.file.as_raw_fd()
     }
 
     /// Runs `ip` commands in the namespace, one per line.
-    pub fn ip(&self, lines: &str) -> Result<(), BoxError> {
+    pub(crate) fn ip(&self, lines: &str) -> Result<(), BoxError> {
         let mut command = Command::new("ip");
         command.args(["-n", &self.name, "-batch", "-"]);
         shell::run_with_input(&mut command, lines)?;
@@ -53,7 +53,7 @@ impl Namespace {
     }
 
     /// Moves this thread into the namespace until the guard is dropped. Threads that it starts meanwhile inherit it.
-    pub fn enter_scoped(&self) -> io::Result<NamespaceGuard> {
+    pub(crate) fn enter_scoped(&self) -> io::Result<NamespaceGuard> {
         let original = File::open("/proc/thread-self/ns/net")?;
         enter(self.descriptor())?;
         Ok(NamespaceGuard { original })
@@ -61,7 +61,7 @@ impl Namespace {
 }
 
 /// Returns a thread to its original namespace. It must be dropped on that thread.
-pub struct NamespaceGuard {
+pub(crate) struct NamespaceGuard {
     original: File,
 }
 
@@ -74,7 +74,7 @@ impl Drop for NamespaceGuard {
 }
 
 /// Safe to call between fork and exec.
-pub fn enter(namespace: RawFd) -> io::Result<()> {
+pub(crate) fn enter(namespace: RawFd) -> io::Result<()> {
     // SAFETY: the call takes two integers.
     match unsafe { libc::setns(namespace, libc::CLONE_NEWNET) } {
         0 => Ok(()),

@@ -17,7 +17,7 @@ use super::BoxError;
 use super::fault::{Kind, Mechanism};
 use super::harness::Harness;
 
-pub struct ActiveFault {
+pub(crate) struct ActiveFault {
     pub kind: Kind,
     /// The indexes of the affected nodes.
     pub nodes: Vec<usize>,
@@ -30,11 +30,11 @@ pub struct ActiveFault {
 const FOUNDER: usize = 0;
 
 /// The longest time for which a disk is frozen or being filled.
-pub const FAULT_MAX: Duration = Duration::from_secs(20);
+pub(crate) const FAULT_MAX: Duration = Duration::from_secs(20);
 
 impl Harness {
     /// Injects a fault into nodes that no other fault affects. Returns `None` if there are no suitable nodes.
-    pub fn begin_fault(&mut self, kind: Kind) -> Result<Option<ActiveFault>, BoxError> {
+    pub(crate) fn begin_fault(&mut self, kind: Kind) -> Result<Option<ActiveFault>, BoxError> {
         let Some(nodes) = self.choose(kind)? else {
             return Ok(None);
         };
@@ -71,7 +71,7 @@ impl Harness {
     }
 
     /// Heals a fault, and counts it if it had an effect.
-    pub fn end_fault(&mut self, active: ActiveFault) -> Result<(), BoxError> {
+    pub(crate) fn end_fault(&mut self, active: ActiveFault) -> Result<(), BoxError> {
         let count = match active.kind.mechanism() {
             Mechanism::Kill | Mechanism::PowerCut => self.restart_nodes(&active)?,
             Mechanism::Pause => self.resume(&active),
@@ -107,7 +107,7 @@ impl Harness {
     }
 
     /// Removes the effects of any fault that was not ended normally.
-    pub fn heal(&mut self) -> Result<(), BoxError> {
+    pub(crate) fn heal(&mut self) -> Result<(), BoxError> {
         if let Some(network) = &mut self.cluster.network {
             network.heal()?;
         }

@@ -45,7 +45,7 @@ impl Network {
     }
 
     /// Creates the namespace of the next node, and returns its address.
-    pub fn add_node(&mut self) -> Result<Ipv4Addr, BoxError> {
+    pub(crate) fn add_node(&mut self) -> Result<Ipv4Addr, BoxError> {
         let index = self.nodes.len();
         let netns = Namespace::create(&self.cleanup, &format!("n{}", index + 1))?;
         let address = Self::address(index);
@@ -71,21 +71,21 @@ impl Network {
     }
 
     /// Moves this thread into the clients' namespace until the guard is dropped.
-    pub fn enter_clients(&self) -> Result<NamespaceGuard, BoxError> {
+    pub(crate) fn enter_clients(&self) -> Result<NamespaceGuard, BoxError> {
         Ok(self.clients.enter_scoped()?)
     }
 
     /// Drops packets in one direction only.
-    pub fn cut(&mut self, from: usize, to: usize) -> Result<(), BoxError> {
+    pub(crate) fn cut(&mut self, from: usize, to: usize) -> Result<(), BoxError> {
         self.add_rule(to, Rule::Drop(Self::address(from)))
     }
 
-    pub fn cut_clients(&mut self, to: usize) -> Result<(), BoxError> {
+    pub(crate) fn cut_clients(&mut self, to: usize) -> Result<(), BoxError> {
         self.add_rule(to, Rule::Drop(CLIENTS))
     }
 
     /// Answers all packets to the node with TCP resets.
-    pub fn reset(&mut self, index: usize) -> Result<(), BoxError> {
+    pub(crate) fn reset(&mut self, index: usize) -> Result<(), BoxError> {
         let others = (0..self.nodes.len()).filter(|other| *other != index);
         for from in others.map(Self::address).chain([CLIENTS]) {
             self.filter.add(index, Rule::Reset(from));
@@ -93,7 +93,7 @@ impl Network {
         self.filter.apply(index, &self.nodes[index])
     }
 
-    pub fn drop_packets(&mut self, index: usize, percent: u32) -> Result<(), BoxError> {
+    pub(crate) fn drop_packets(&mut self, index: usize, percent: u32) -> Result<(), BoxError> {
         self.add_rule(index, Rule::Loss(percent))
     }
 
@@ -103,7 +103,7 @@ impl Network {
     }
 
     /// Removes these nodes' filter rules, and returns how many packets matched them.
-    pub fn clear_rules(&mut self, nodes: &[usize]) -> Result<u64, BoxError> {
+    pub(crate) fn clear_rules(&mut self, nodes: &[usize]) -> Result<u64, BoxError> {
         let mut packets = 0;
         for index in self.filter.nodes() {
             if nodes.contains(&index) {
@@ -114,7 +114,7 @@ impl Network {
     }
 
     /// Routes all of a node's frames through a relay that delays, duplicates or reorders them.
-    pub fn start_relay(
+    pub(crate) fn start_relay(
         &mut self,
         index: usize,
         impairment: Impairment,
@@ -134,7 +134,7 @@ impl Network {
         self.bridge.ip(&format!("link set {port} nomaster"))
     }
 
-    pub fn stop_relay(&mut self, index: usize) -> Result<RelayStats, BoxError> {
+    pub(crate) fn stop_relay(&mut self, index: usize) -> Result<RelayStats, BoxError> {
         let position = self.relays.iter().position(|(node, _)| *node == index);
         let position = position.ok_or_else(|| box_error("there is no relay"))?;
         self.bridge
@@ -145,7 +145,7 @@ impl Network {
     }
 
     /// Limits a node to `kbit` kilobits per second in each direction. Packets wait for at most `queue`.
-    pub fn limit_bandwidth(
+    pub(crate) fn limit_bandwidth(
         &mut self,
         index: usize,
         kbit: u32,
@@ -163,7 +163,7 @@ impl Network {
     }
 
     /// Lifts the bandwidth limit, and returns how many packets it delayed or dropped.
-    pub fn unlimit_bandwidth(&mut self, index: usize) -> Result<u64, BoxError> {
+    pub(crate) fn unlimit_bandwidth(&mut self, index: usize) -> Result<u64, BoxError> {
         self.shaped.retain(|shaped| *shaped != index);
         let port = port(index);
         let mut packets = 0;
@@ -175,7 +175,7 @@ impl Network {
     }
 
     /// Ends all network faults.
-    pub fn heal(&mut self) -> Result<(), BoxError> {
+    pub(crate) fn heal(&mut self) -> Result<(), BoxError> {
         self.clear_rules(&self.filter.nodes())?;
         for index in 0..self.nodes.len() {
             if self.relays.iter().any(|(node, _)| *node == index) {

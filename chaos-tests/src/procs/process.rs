@@ -59,7 +59,7 @@ impl Process {
         Ok(Process { child })
     }
 
-    pub fn signal(&self, signal: libc::c_int) {
+    pub(crate) fn signal(&self, signal: libc::c_int) {
         // SAFETY: the child has not been reaped, so its PID cannot have been reused.
         unsafe { libc::kill(self.child.id() as libc::pid_t, signal) };
     }
@@ -88,6 +88,6 @@ impl Process {
     }
 }
 
-pub fn was_killed(status: ExitStatus) -> bool {
+pub(crate) fn was_killed(status: ExitStatus) -> bool {
     status.signal() == Some(libc::SIGKILL)
 }

@@ -69,17 +69,17 @@ impl Proxy {
         &self.address
     }
 
-    pub fn block(&self) {
+    pub(crate) fn block(&self) {
         self.blocked[0].send_replace(true);
         self.block_responses();
     }
 
-    pub fn block_responses(&self) {
+    pub(crate) fn block_responses(&self) {
         self.blocked[1].send_replace(true);
     }
 
     /// Lets data flow again, and returns how many reads were held back.
-    pub fn unblock(&self) -> u64 {
+    pub(crate) fn unblock(&self) -> u64 {
         for gate in &self.blocked {
             gate.send_replace(false);
         }

@@ -26,7 +26,7 @@ pub struct Impairment {
 
 /// The numbers of frames that a relay has affected.
 #[derive(Clone, Copy, Debug, Default)]
-pub struct RelayStats {
+pub(crate) struct RelayStats {
     pub delayed: u64,
     pub duplicated: u64,
     pub reordered: u64,
@@ -74,7 +74,7 @@ impl Relay {
         Ok(Relay { stop, thread })
     }
 
-    pub fn stop(self) -> io::Result<RelayStats> {
+    pub(crate) fn stop(self) -> io::Result<RelayStats> {
         self.stop.store(true, Ordering::Relaxed);
         let result = self.thread.join();
         result.unwrap_or_else(|_| Err(io::Error::other("the relay panicked")))

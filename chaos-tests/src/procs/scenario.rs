@@ -131,7 +131,7 @@ pub fn by_name(name: &str) -> Option<&'static Scenario> {
 
 impl Scenario {
     /// Returns why this machine cannot run the scenario, if it cannot.
-    pub fn skip_reason(&self, facilities: &Facilities) -> Option<&'static str> {
+    pub(crate) fn skip_reason(&self, facilities: &Facilities) -> Option<&'static str> {
         let mut kinds = self.faults.iter().map(|(kind, _)| *kind);
         kinds.find_map(|kind| facilities.unavailable_reason(kind.requirement()))
     }

@@ -11,7 +11,7 @@ pub fn run(program: &str, arguments: &[&str]) -> Result<String, BoxError> {
 }
 
 /// Runs a command with `input` on standard input, and returns its standard output.
-pub fn run_with_input(command: &mut Command, input: &str) -> Result<String, BoxError> {
+pub(crate) fn run_with_input(command: &mut Command, input: &str) -> Result<String, BoxError> {
     let name = format!("{command:?}").replace('"', "");
     let mut child = command
         .stdin(Stdio::piped())

@@ -79,7 +79,7 @@ impl Shop {
     }
 
     /// Adds a node for buyers to call.
-    pub fn add_node(&self, address: &str) -> Result<(), BoxError> {
+    pub(crate) fn add_node(&self, address: &str) -> Result<(), BoxError> {
         let runtime = self.runtime.as_ref();
         let runtime = runtime.ok_or_else(|| box_error("the shop is closed"))?;
         let _guard = runtime.enter();
@@ -101,17 +101,21 @@ impl Shop {
         &self.context.recorder
     }
 
-    pub fn set_has_faults(&self, has_faults: bool) {
+    pub(crate) fn set_has_faults(&self, has_faults: bool) {
         self.context.has_faults.store(has_faults, Ordering::Relaxed);
     }
 
     /// Returns and resets the highest number of attempts that a request has needed.
-    pub fn take_max_attempts(&self) -> u32 {
+    pub(crate) fn take_max_attempts(&self) -> u32 {
         self.context.max_attempts.swap(0, Ordering::Relaxed)
     }
 
     /// Waits until `count` more writes have succeeded, and returns how long that took.
-    pub fn wait_for_writes(&self, count: u64, timeout: Duration) -> Result<Duration, BoxError> {
+    pub(crate) fn wait_for_writes(
+        &self,
+        count: u64,
+        timeout: Duration,
+    ) -> Result<Duration, BoxError> {
         let started = Instant::now();
         let before = self.recorder().write_count();
         while self.recorder().write_count() < before + count {
@@ -129,7 +133,7 @@ impl Shop {
     }
 
     /// Stops the buyers, and waits for them to finish their current purchases.
-    pub fn close(&mut self) -> Result<(), BoxError> {
+    pub(crate) fn close(&mut self) -> Result<(), BoxError> {
         let end_ms = self.recorder().now_ns() / 1_000_000 + RETRY_PERIOD.as_millis() as u64;
         self.context.retry_until_ms.store(end_ms, Ordering::Relaxed);
         self.context.closing.store(true, Ordering::Relaxed);
@@ -170,7 +174,7 @@ impl Drop for Shop {
 }
 
 impl ShopContext {
-    pub fn is_closing(&self) -> bool {
+    pub(crate) fn is_closing(&self) -> bool {
         self.closing.load(Ordering::Relaxed)
     }
 

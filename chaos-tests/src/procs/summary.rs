@@ -99,7 +99,7 @@ impl Report {
     }
 
     /// Fills in the result of a run. The scenario fails if one of the `enabled` faults never occurred.
-    pub fn record_result(&mut self, result: RunResult, enabled: impl Iterator<Item = Kind>) {
+    pub(crate) fn record_result(&mut self, result: RunResult, enabled: impl Iterator<Item = Kind>) {
         let RunResult {
             verdict,
             counts,

@@ -64,7 +64,7 @@ struct ReplicaDump {
     errors: Vec<String>,
 }
 
-pub fn check_run(harness: &Harness) -> Result<Verdict, BoxError> {
+pub(crate) fn check_run(harness: &Harness) -> Result<Verdict, BoxError> {
     let mut verdict = Verdict::default();
     let mut records = harness.shop.recorder().records();
     let orders = harness.shop.recorder().orders();

@@ -16,7 +16,7 @@ pub fn generate(d: &Draw<'_>) -> Option<()> {
     book(d, order, d.pick([price, price / 2, -price, -price / 2])?)
 }
 
-pub fn book(d: &Draw<'_>, order: OrderId, amount: i64) -> Option<()> {
+pub(crate) fn book(d: &Draw<'_>, order: OrderId, amount: i64) -> Option<()> {
     let (id, order) = (d.id(), (d.event, order));
     let (d, organiser) = d.organiser().filter(|_| d.event != REHEARSAL)?;
     let booking = Booking {

@@ -115,7 +115,7 @@ impl<'a> Draw<'a> {
         })
     }
 
-    pub fn intend(&self, intent: Intent) {
+    pub(crate) fn intend(&self, intent: Intent) {
         self.workload.intents.borrow_mut().push(intent);
     }
 
@@ -134,7 +134,7 @@ impl<'a> Draw<'a> {
         self.below(odds) == 0
     }
 
-    pub fn pick<T>(&self, items: impl IntoIterator<Item = T>) -> Option<T> {
+    pub(crate) fn pick<T>(&self, items: impl IntoIterator<Item = T>) -> Option<T> {
         let mut items = Vec::from_iter(items);
         (!items.is_empty()).then(|| items.swap_remove(self.below(items.len() as u32) as usize))
     }
@@ -157,11 +157,11 @@ impl<'a> Draw<'a> {
     }
 
     /// Selects the first ticket of an order, or all of them.
-    pub fn places(&self) -> Vec<u16> {
+    pub(crate) fn places(&self) -> Vec<u16> {
         Vec::from_iter(self.one_in(2).then_some(0))
     }
 
-    pub fn single_seat(&self) -> SeatRun {
+    pub(crate) fn single_seat(&self) -> SeatRun {
         SeatRun {
             count: 1,
             ..self.seats()
@@ -191,7 +191,7 @@ impl<'a> Draw<'a> {
         }
     }
 
-    pub fn person(&self) -> Arc<Envelope> {
+    pub(crate) fn person(&self) -> Arc<Envelope> {
         let fingerprint = self.id();
         let tags = Tags {
             name: fingerprint as _,
@@ -217,7 +217,7 @@ impl<'a> Draw<'a> {
     }
 
     /// Never uses `Method::Other`, by which the oracle recognises the credit of an exchange.
-    pub fn tender(&self) -> Tender {
+    pub(crate) fn tender(&self) -> Tender {
         let sessions = self
             .organiser()
             .into_iter()
@@ -236,12 +236,12 @@ impl<'a> Draw<'a> {
         }
     }
 
-    pub fn place_hold(&self, options: &PurchaseOptions) -> Option<HoldId> {
+    pub(crate) fn place_hold(&self, options: &PurchaseOptions) -> Option<HoldId> {
         let hold = HoldId(self.id());
         self.hold_seats(hold, self.seats(), options).map(|()| hold)
     }
 
-    pub fn hold_seats(
+    pub(crate) fn hold_seats(
         &self,
         hold: HoldId,
         seats: SeatRun,
@@ -260,7 +260,7 @@ impl<'a> Draw<'a> {
         }))
     }
 
-    pub fn confirm(&self, hold: HoldId) -> Option<OrderId> {
+    pub(crate) fn confirm(&self, hold: HoldId) -> Option<OrderId> {
         let (order, payment) = (OrderId(self.id()), reference());
         self.send(Command::ConfirmHold {
             hold,
@@ -270,7 +270,7 @@ impl<'a> Draw<'a> {
         Some(order)
     }
 
-    pub fn record_charge(&self, order: OrderId, money: Money) -> Option<()> {
+    pub(crate) fn record_charge(&self, order: OrderId, money: Money) -> Option<()> {
         self.send(Command::RecordCharge {
             order,
             charge: Box::new(charge()),
@@ -302,7 +302,7 @@ pub fn standing(count: u16) -> SeatRun {
     }
 }
 
-pub fn cart(
+pub(crate) fn cart(
     SeatRun {
         section,
         count,
@@ -321,7 +321,7 @@ pub fn cart(
     cart
 }
 
-pub fn word(text: &str) -> ShortString {
+pub(crate) fn word(text: &str) -> ShortString {
     ShortString::new(text).expect("a short word")
 }
 
@@ -334,7 +334,7 @@ pub fn reference() -> PaymentReference {
     PaymentReference::new(b"paid").expect("a short reference")
 }
 
-pub fn charge() -> ChargeName {
+pub(crate) fn charge() -> ChargeName {
     ChargeName {
         provider: provider(),
         reference: reference(),

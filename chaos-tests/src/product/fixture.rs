@@ -17,25 +17,25 @@ use onsale_proto::channel::v1 as pb;
 
 pub use crate::fuzz::samples::START_MS;
 
-pub const ORGANISER: &str = "playhouse";
+pub(crate) const ORGANISER: &str = "playhouse";
 /// The dates of one series, which has the ID of the first.
-pub const DATES: [SaleId; 3] = [SaleId(5_001), SaleId(5_002), SaleId(5_003)];
-pub const SERIES: u64 = DATES[0].0;
+pub(crate) const DATES: [SaleId; 3] = [SaleId(5_001), SaleId(5_002), SaleId(5_003)];
+pub(crate) const SERIES: u64 = DATES[0].0;
 /// An event in test mode with a waiting room. It shares no orders with the others, so it can be reset.
-pub const REHEARSAL: SaleId = SaleId(5_004);
-pub const PARTNER: PartnerId = PartnerId(1);
-pub const DESTINATION: &str = "shop";
-pub const STARTS_MS: u64 = START_MS + 30 * 86_400_000;
+pub(crate) const REHEARSAL: SaleId = SaleId(5_004);
+pub(crate) const PARTNER: PartnerId = PartnerId(1);
+pub(crate) const DESTINATION: &str = "shop";
+pub(crate) const STARTS_MS: u64 = START_MS + 30 * 86_400_000;
 /// Few enough that buyers compete for them, also for those that a restore has freed.
-pub const SEATS: u32 = 16;
-pub const HOLD_TTL_MS: u32 = 2_000;
+pub(crate) const SEATS: u32 = 16;
+pub(crate) const HOLD_TTL_MS: u32 = 2_000;
 /// The price rules, each of which has its ID as its code. The first `SHARED_RULES` are shared from the start.
-pub const RULES: [&str; 4] = ["counted", "budgeted", "single", "local"];
-pub const SHARED_RULES: usize = 3;
-pub const DISCOUNT_EUROS: i64 = 5;
+pub(crate) const RULES: [&str; 4] = ["counted", "budgeted", "single", "local"];
+pub(crate) const SHARED_RULES: usize = 3;
+pub(crate) const DISCOUNT_EUROS: i64 = 5;
 const STANDING: u32 = 120;
 /// A standing section that is an add-on in the last date. The others have no inventory rules.
-pub const ADD_ON: u16 = 2;
+pub(crate) const ADD_ON: u16 = 2;
 const ADD_ONS: u32 = 20;
 const ADULT_EUROS: [i64; 3] = [20, 30, 45];
 
@@ -84,7 +84,7 @@ pub fn venue() -> Venue {
 }
 
 /// Returns the names of the venue's places, which tickets show.
-pub fn layout() -> Bytes {
+pub(crate) fn layout() -> Bytes {
     let seat = |number: u32| pb::Seat {
         number: number.to_string(),
         ..pb::Seat::default()
@@ -177,7 +177,7 @@ pub fn policy(refund_percent: u32) -> Arc<Policy> {
 }
 
 /// Returns `policy` with the event's inventory rules.
-pub fn policy_of(event: SaleId, refund_percent: u32) -> Arc<Policy> {
+pub(crate) fn policy_of(event: SaleId, refund_percent: u32) -> Arc<Policy> {
     let mut policy = Arc::unwrap_or_clone(policy(refund_percent));
     if event == DATES[2] {
         let (section, with) = (ADD_ON, Vec::new());
@@ -199,7 +199,7 @@ pub fn offer(rule: &str) -> Terms {
 }
 
 /// Returns the current price of these seats without a code.
-pub fn cost(sale: &Sale, seats: SeatRun) -> Option<i64> {
+pub(crate) fn cost(sale: &Sale, seats: SeatRun) -> Option<i64> {
     let (_, current) = sale.price_list()?;
     let variant = (0..3).position(|it| prices(it).source == current.source)?;
     Some(ADULT_EUROS[variant] * 100 * i64::from(seats.count))

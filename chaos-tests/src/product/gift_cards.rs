@@ -20,7 +20,7 @@ const LIST: ListCards = ListCards {
 };
 
 /// Makes one date sell cards, so that the other generators buy, refund and dispute them.
-pub fn start_selling(d: &Draw<'_>) -> Option<()> {
+pub(crate) fn start_selling(d: &Draw<'_>) -> Option<()> {
     let (d, mut prices) = (d.at(DATES[1])?, PriceList::clone(&fixture::prices(1)));
     prices.list.types.iter_mut().for_each(|it| it.tax_ppm = 0);
     d.send(Command::SetPrices(Arc::new(prices)))?;
@@ -61,7 +61,12 @@ fn card(d: &Draw<'_>) -> Option<CardView> {
     d.pick(LIST.run(d.organiser()?.1).cards.into_iter().take(3))
 }
 
-pub fn reserve(d: &Draw<'_>, hold: HoldId, order: OrderId, amount_max: i64) -> Option<CardKey> {
+pub(crate) fn reserve(
+    d: &Draw<'_>,
+    hold: HoldId,
+    order: OrderId,
+    amount_max: i64,
+) -> Option<CardKey> {
     let (organiser, card) = (fixture::organiser(), card(d)?.key);
     d.send(Service::ReserveGiftCard {
         hold,

@@ -13,7 +13,7 @@ fn tickets(sale: &Sale) -> impl Iterator<Item = Ticket> {
 }
 
 /// Returns what a revision must preserve: the ID and the type of every valid ticket, from which its code is derived.
-pub fn codes(sale: &Sale) -> BTreeMap<(OrderId, u16), (u16, Option<u16>)> {
+pub(crate) fn codes(sale: &Sale) -> BTreeMap<(OrderId, u16), (u16, Option<u16>)> {
     tickets(sale)
         .map(|it| ((it.order, it.number.place), (it.generation, it.kind)))
         .collect()

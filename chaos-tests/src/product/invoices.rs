@@ -16,7 +16,7 @@ use super::draw::Draw;
 use super::fixture;
 
 /// Returns a contact with a billing address.
-pub fn company(d: &Draw<'_>) -> Arc<Envelope> {
+pub(crate) fn company(d: &Draw<'_>) -> Arc<Envelope> {
     let mut contact = Arc::unwrap_or_clone(d.person());
     contact.tags.invoice_to = 1;
     Arc::new(contact)

@@ -292,7 +292,7 @@ impl Simulation {
     }
 
     /// Stops the faults, lets all work end, and asks the oracle.
-    pub fn finish(&mut self, has_lost_data: bool) -> Result<(), String> {
+    pub(crate) fn finish(&mut self, has_lost_data: bool) -> Result<(), String> {
         self.unreachable_until_ms.clear();
         for (_, script) in std::mem::take(&mut self.scripts) {
             self.run_script(script);

@@ -13,7 +13,7 @@ use onsale_domain::protocol::{Channel, DIRECTORY, Serial};
 type Packets = BTreeMap<(SaleId, SaleId), Vec<Serial>>;
 
 #[derive(Default)]
-pub struct MessageMonitor {
+pub(crate) struct MessageMonitor {
     sent: Packets,
     delivered: Packets,
     violations: Vec<String>,

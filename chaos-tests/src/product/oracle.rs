@@ -32,7 +32,7 @@ pub enum Intent {
 }
 
 /// Describes work that is still under way.
-pub fn unfinished(actors: &Actors) -> Option<String> {
+pub(crate) fn unfinished(actors: &Actors) -> Option<String> {
     actors.iter().find_map(|(id, sale)| {
         let (protocol, header) = (sale.protocol(), sale.after_sale_header());
         let work = [
@@ -121,7 +121,7 @@ pub fn check(actors: &Actors, intents: &[Intent], has_lost_data: bool) -> Vec<St
     violations
 }
 
-pub fn discrepancies(actors: &Actors) -> impl Iterator<Item = &Discrepancy> {
+pub(crate) fn discrepancies(actors: &Actors) -> impl Iterator<Item = &Discrepancy> {
     actors.values().flat_map(|it| &it.protocol().discrepancies)
 }
 
@@ -135,7 +135,7 @@ pub fn outcomes(actors: &Actors) -> impl Iterator<Item = String> {
 }
 
 /// Names what the resolver has done about each discrepancy.
-pub fn findings(actors: &Actors) -> impl Iterator<Item = String> {
+pub(crate) fn findings(actors: &Actors) -> impl Iterator<Item = String> {
     discrepancies(actors).map(|it| match it.finding {
         Finding::Redone => "part_redone".into(),
         Finding::Compensated { .. } => "part_compensated".into(),
@@ -330,7 +330,7 @@ fn check_compensations(event: SaleId, sale: &Sale) -> Option<String> {
 }
 
 /// Recounts the shared offers from the prices of holds and orders. Without a loss of data, this holds at every moment.
-pub fn check_limits(actors: &Actors) -> Option<String> {
+pub(crate) fn check_limits(actors: &Actors) -> Option<String> {
     let mut prices = Vec::new();
     for sale in DATES.iter().map(|date| &actors[date]) {
         let paid = sale.orders().filter(|it| it.state == OrderState::Paid);

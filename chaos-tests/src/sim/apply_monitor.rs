@@ -46,7 +46,12 @@ struct Entry {
 
 impl ApplyMonitor {
     /// Returns a node's state machines, wrapped so that they report to this monitor.
-    pub fn machines(&self, sales: Arc<Sales>, host: &str, trace: &Trace) -> Arc<dyn Machines> {
+    pub(crate) fn machines(
+        &self,
+        sales: Arc<Sales>,
+        host: &str,
+        trace: &Trace,
+    ) -> Arc<dyn Machines> {
         Arc::new(MonitoredMachines {
             machines: SaleMachines(sales),
             monitor: self.clone(),
@@ -69,7 +74,7 @@ impl ApplyMonitor {
     }
 
     /// Returns a group's log, with the simulated time at which each entry was first applied.
-    pub fn log_of(&self, group: GroupId) -> Vec<(u64, Committed)> {
+    pub(crate) fn log_of(&self, group: GroupId) -> Vec<(u64, Committed)> {
         let (state, mut term) = (self.lock(), 0);
         let log = state.entries.range((group, 0)..=(group, u64::MAX));
         // What a forced takeover has lost stays behind the end of the new history, with a lower term.
@@ -90,17 +95,17 @@ impl ApplyMonitor {
     }
 
     /// Returns the simulated time that a forced takeover may lose, once the first site is lost.
-    pub fn lost_ms(&self) -> Option<RangeInclusive<u64>> {
+    pub(crate) fn lost_ms(&self) -> Option<RangeInclusive<u64>> {
         self.lock().lost_ms.clone()
     }
 
     /// Ends the first site's history.
-    pub fn lose_site(&self, now_ms: u64) {
+    pub(crate) fn lose_site(&self, now_ms: u64) {
         self.lock().lost_ms = Some(now_ms..=now_ms);
     }
 
     /// Allows the loss of entries that the first site applied since this time.
-    pub fn accept_loss(&self, since_ms: u64) {
+    pub(crate) fn accept_loss(&self, since_ms: u64) {
         if let Some(lost_ms) = &mut self.lock().lost_ms {
             *lost_ms = since_ms.min(*lost_ms.start())..=*lost_ms.end();
         }

@@ -18,9 +18,9 @@ use super::computer::Computer;
 use super::trace::Trace;
 
 /// The port for peers. Every byte on these connections is part of the trace.
-pub const PEER_PORT: u16 = 7101;
+pub(crate) const PEER_PORT: u16 = 7101;
 /// The port for partners. Responses contain unordered maps, so the trace has their meaning instead of their bytes.
-pub const PARTNER_PORT: u16 = 7201;
+pub(crate) const PARTNER_PORT: u16 = 7201;
 
 /// One host's access to the simulated network.
 #[derive(Clone)]
@@ -128,7 +128,7 @@ impl AsyncWrite for TracedStream {
 }
 
 /// Runs blocking writers as tasks instead of threads, because the simulated disk sleeps instead of blocking.
-pub struct TaskLanes;
+pub(crate) struct TaskLanes;
 
 impl WorkerSpawner for TaskLanes {
     fn run(&self, _: &str, future: BoxFuture<'static, ()>) {
@@ -136,7 +136,7 @@ impl WorkerSpawner for TaskLanes {
     }
 }
 
-pub struct SimWallClock(pub Arc<Computer>);
+pub(crate) struct SimWallClock(pub Arc<Computer>);
 
 impl WallClock for SimWallClock {
     fn now_ms(&self) -> u64 {
@@ -145,7 +145,7 @@ impl WallClock for SimWallClock {
 }
 
 /// Marks the process as exited. The simulator crashes the host before it can run again.
-pub struct SimHalt {
+pub(crate) struct SimHalt {
     pub computer: Arc<Computer>,
     pub trace: Trace,
 }

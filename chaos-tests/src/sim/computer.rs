@@ -112,13 +112,13 @@ impl Computer {
     }
 
     /// Reads the wall clock, in Unix milliseconds.
-    pub fn wall_ms(&self) -> u64 {
+    pub(crate) fn wall_ms(&self) -> u64 {
         let now_ms = self.now.ms();
         let offset_us = self.lock().clock.offset_us(now_ms);
         (START_MS + now_ms).saturating_add_signed(offset_us / 1_000)
     }
 
-    pub fn jump_clock(&self, by_ms: i64) {
+    pub(crate) fn jump_clock(&self, by_ms: i64) {
         let now_ms = self.now.ms();
         let clock = &mut self.lock().clock;
         clock.offset_us = clock.offset_us(now_ms) + by_ms * 1_000;
@@ -126,7 +126,7 @@ impl Computer {
     }
 
     /// Makes the clock run fast or slow from now on.
-    pub fn drift_clock(&self, ppm: i64) {
+    pub(crate) fn drift_clock(&self, ppm: i64) {
         let now_ms = self.now.ms();
         let clock = &mut self.lock().clock;
         clock.offset_us = clock.offset_us(now_ms);
@@ -134,34 +134,34 @@ impl Computer {
         clock.drift_ppm = ppm;
     }
 
-    pub fn reset_clock(&self) {
+    pub(crate) fn reset_clock(&self) {
         self.lock().clock = ClockSkew::default();
     }
 
     /// Reconfigures the founder of a cluster that has grown, as an operator would: it must never found another.
-    pub fn configure_to_join(&self) {
+    pub(crate) fn configure_to_join(&self) {
         self.joins.store(true, Ordering::Relaxed);
     }
 
-    pub fn is_configured_to_join(&self) -> bool {
+    pub(crate) fn is_configured_to_join(&self) -> bool {
         self.joins.load(Ordering::Relaxed)
     }
 
     /// Replaces both directories with empty ones. Like the other mount operations, this must follow a power cut.
-    pub fn unmount(&self) {
+    pub(crate) fn unmount(&self) {
         let dirs = self.read_dirs();
         self.write_dirs(DataDirs::default());
         self.lock().unmounted.push(dirs);
     }
 
     /// Restores the most recently unmounted directories, and discards the current contents.
-    pub fn mount(&self) {
+    pub(crate) fn mount(&self) {
         let dirs = self.lock().unmounted.pop();
         self.write_dirs(dirs.unwrap_or_default());
     }
 
     /// Unmounts both directories, and then provides only the log or only the snapshots.
-    pub fn mount_half(&self, has_log: bool) {
+    pub(crate) fn mount_half(&self, has_log: bool) {
         let mut dirs = self.read_dirs();
         self.unmount();
         if has_log {
@@ -173,7 +173,7 @@ impl Computer {
     }
 
     /// Unmounts both directories, and replaces them with copies of another computer's.
-    pub fn mount_copy_of(&self, other: &Computer) {
+    pub(crate) fn mount_copy_of(&self, other: &Computer) {
         self.unmount();
         self.write_dirs(other.read_dirs());
     }
@@ -199,16 +199,16 @@ impl Computer {
         }
     }
 
-    pub fn replace_memory(&self) {
+    pub(crate) fn replace_memory(&self) {
         self.has_new_memory.store(true, Ordering::Relaxed);
     }
 
-    pub fn has_new_memory(&self) -> bool {
+    pub(crate) fn has_new_memory(&self) -> bool {
         self.has_new_memory.load(Ordering::Relaxed)
     }
 
     /// Records the start of a process, and returns its incarnation number.
-    pub fn mark_starting(&self) -> u64 {
+    pub(crate) fn mark_starting(&self) -> u64 {
         let mut state = self.lock();
         state.incarnation += 1;
         self.is_halted.store(false, Ordering::Relaxed);
@@ -216,12 +216,12 @@ impl Computer {
         state.incarnation
     }
 
-    pub fn mark_running(&self, handle: NodeHandle, jobs: mpsc::UnboundedSender<Job>) {
+    pub(crate) fn mark_running(&self, handle: NodeHandle, jobs: mpsc::UnboundedSender<Job>) {
         self.set_process(Process::Running { handle, jobs });
     }
 
     /// Records that the process has exited. Its tasks can no longer write to the disks.
-    pub fn halt(&self, reason: &str) {
+    pub(crate) fn halt(&self, reason: &str) {
         self.is_halted.store(true, Ordering::Relaxed);
         self.log_disk.kill();
         self.snapshot_disk.kill();
@@ -232,22 +232,22 @@ impl Computer {
     }
 
     /// Returns whether the process has exited, even if the simulator has not yet stopped its tasks.
-    pub fn is_halted(&self) -> bool {
+    pub(crate) fn is_halted(&self) -> bool {
         self.is_halted.load(Ordering::Relaxed)
     }
 
-    pub fn mark_off(&self) {
+    pub(crate) fn mark_off(&self) {
         self.set_process(Process::Off);
     }
 
-    pub fn exit_reason(&self) -> Option<String> {
+    pub(crate) fn exit_reason(&self) -> Option<String> {
         match &self.lock().process {
             Process::Exited(reason) => Some(reason.clone()),
             _ => None,
         }
     }
 
-    pub fn handle(&self) -> Option<NodeHandle> {
+    pub(crate) fn handle(&self) -> Option<NodeHandle> {
         match &self.lock().process {
             Process::Running { handle, .. } => Some(handle.clone()),
             _ => None,
@@ -281,6 +281,6 @@ impl ClockSkew {
 }
 
 /// Returns a node's name on the simulated network.
-pub fn host_name(id: NodeId) -> String {
+pub(crate) fn host_name(id: NodeId) -> String {
     format!("n{id}")
 }

@@ -15,7 +15,7 @@ thread_local! {
 }
 
 /// Runs a closure on a new thread whose system randomness and monotonic clock are constant.
-pub fn without_entropy<T: Send>(
+pub(crate) fn without_entropy<T: Send>(
     seed: u64,
     run: impl FnOnce() -> T + Send,
 ) -> std::thread::Result<T> {

@@ -67,13 +67,13 @@ kinds! {
 
 /// The main draw chooses among this many leading kinds. Raising the number would change the run of every seed, so later
 /// kinds are requested by name or drawn from separate random streams.
-pub const MAIN_KIND_COUNT: usize = Kind::LeaderDeposed as usize;
+pub(crate) const MAIN_KIND_COUNT: usize = Kind::LeaderDeposed as usize;
 
 /// Each of these is drawn independently, in runs that have any fault.
-pub const LOGIC_FAULTS: [Kind; 2] = [Kind::PoisonPill, Kind::ReplicaDiffers];
+pub(crate) const LOGIC_FAULTS: [Kind; 2] = [Kind::PoisonPill, Kind::ReplicaDiffers];
 
 /// A third of the runs that have any fault get one of these.
-pub const DATA_DIR_FAULTS: [Kind; 4] = [
+pub(crate) const DATA_DIR_FAULTS: [Kind; 4] = [
     Kind::EmptyDisk,
     Kind::NotMounted,
     Kind::CopiedDataDir,
@@ -81,22 +81,22 @@ pub const DATA_DIR_FAULTS: [Kind; 4] = [
 ];
 
 /// A command with this key makes every replica of the sale panic.
-pub const POISON_KEY: IdempotencyKey = IdempotencyKey(key(0, 1 << 42));
+pub(crate) const POISON_KEY: IdempotencyKey = IdempotencyKey(key(0, 1 << 42));
 
 /// Returns the key of a command that only this node skips, which makes its replica diverge.
-pub const fn skip_key(node: NodeId) -> IdempotencyKey {
+pub(crate) const fn skip_key(node: NodeId) -> IdempotencyKey {
     IdempotencyKey(key(0, (1 << 43) + node))
 }
 
 impl Kind {
     /// Returns whether a plan may choose this kind. Torn and lost writes occur only as effects of power cuts.
-    pub fn is_selectable(self) -> bool {
+    pub(crate) fn is_selectable(self) -> bool {
         !matches!(self, Kind::TornWrites | Kind::LostWrites)
     }
 
     /// Returns whether a growing cluster of one or two nodes tolerates this fault: affected nodes come back by
     /// themselves with all their data.
-    pub fn is_safe_while_growing(self) -> bool {
+    pub(crate) fn is_safe_while_growing(self) -> bool {
         matches!(
             self,
             Kind::KillNode
@@ -113,17 +113,17 @@ impl Kind {
         )
     }
 
-    pub fn is_takeover(self) -> bool {
+    pub(crate) fn is_takeover(self) -> bool {
         matches!(self, Kind::PlannedTakeover | Kind::ForcedTakeover)
     }
 
     /// Returns whether a group lacks a voter until an operator intervenes. Two such faults must not overlap.
-    pub fn removes_voter(self) -> bool {
+    pub(crate) fn removes_voter(self) -> bool {
         self.needs_replacement() || self == Kind::ReplicaDiffers
     }
 
     /// Returns whether a node is out of service until an operator brings it back under its old ID.
-    pub fn needs_maintenance(self) -> bool {
+    pub(crate) fn needs_maintenance(self) -> bool {
         matches!(
             self,
             Kind::DrainAndPromote
@@ -135,7 +135,7 @@ impl Kind {
     }
 
     /// Returns whether a computer leaves the cluster permanently, and a new one replaces it.
-    pub fn needs_replacement(self) -> bool {
+    pub(crate) fn needs_replacement(self) -> bool {
         matches!(
             self,
             Kind::LogBitFlip

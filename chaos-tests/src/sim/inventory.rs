@@ -17,8 +17,8 @@ use super::setup::seated;
 use super::shop::history::{History, Intent, Line, Outcome, Run};
 
 /// The event ID.
-pub const SALE: u64 = 4_900;
-pub const STOPS: [&str; 5] = ["Hamburg", "Hannover", "Kassel", "Frankfurt", "Basel"];
+pub(crate) const SALE: u64 = 4_900;
+pub(crate) const STOPS: [&str; 5] = ["Hamburg", "Hannover", "Kassel", "Frankfurt", "Basel"];
 
 /// The single coach has one section for each leg of the route. All later sections are standing areas.
 const LEGS: Range<u32> = 0..4;
@@ -80,7 +80,7 @@ fn sold_until_ms(plan: &Plan, section: u32) -> u64 {
 }
 
 /// Returns a random line for a single-line hold.
-pub fn random_line(rng: &mut StdRng) -> Line {
+pub(crate) fn random_line(rng: &mut StdRng) -> Line {
     let quantity = rng.random_range(1..=3);
     if rng.random_bool(0.3) {
         let from = rng.random_range(LEGS);

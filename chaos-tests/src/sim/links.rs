@@ -25,7 +25,7 @@ struct State {
 }
 
 #[derive(Default)]
-pub struct LinkFaults {
+pub(crate) struct LinkFaults {
     faults: BTreeMap<LinkFaultId, LinkFault>,
     states: BTreeMap<(String, String), State>,
     last_id: LinkFaultId,

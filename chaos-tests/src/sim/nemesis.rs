@@ -149,11 +149,11 @@ impl Nemesis {
     }
 
     /// Allows all kinds of fault, now that all nodes have joined.
-    pub fn finish_growth(&mut self) {
+    pub(crate) fn finish_growth(&mut self) {
         self.is_growing = false;
     }
 
-    pub fn set_end(&mut self, until: Duration) {
+    pub(crate) fn set_end(&mut self, until: Duration) {
         self.until = until;
     }
 
@@ -238,7 +238,7 @@ impl Nemesis {
     }
 
     /// Ends all faults, and restarts the nodes that are temporarily down.
-    pub fn heal(&mut self, sim: &mut Simulator) {
+    pub(crate) fn heal(&mut self, sim: &mut Simulator) {
         self.power_cuts.clear();
         self.deposed = None;
         self.heal_logic(sim);
@@ -259,7 +259,7 @@ impl Nemesis {
     }
 
     /// Returns whether all multi-step faults and procedures have finished.
-    pub fn is_done(&self) -> bool {
+    pub(crate) fn is_done(&self) -> bool {
         self.replacement.is_none()
             && self.maintenance.is_none()
             && self.shutdowns.is_empty()
@@ -269,7 +269,7 @@ impl Nemesis {
     }
 
     /// Describes a fault or procedure that is still in progress.
-    pub fn unfinished(&self) -> Option<String> {
+    pub(crate) fn unfinished(&self) -> Option<String> {
         let replacement = self.replacement.as_ref().map(|it| &it.procedure);
         let maintenance = self.maintenance.as_ref().map(|it| &it.procedure);
         let procedure = replacement.or(maintenance);
@@ -287,7 +287,7 @@ impl Nemesis {
     }
 
     /// Treats any later exit of a node as a violation. Call it once the cluster has recovered.
-    pub fn forbid_exits(&mut self, sim: &mut Simulator) {
+    pub(crate) fn forbid_exits(&mut self, sim: &mut Simulator) {
         self.check_exits(sim);
         self.may_exit.clear();
     }

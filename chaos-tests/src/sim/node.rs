@@ -1,7 +1,7 @@
 //! Runs the real engine on a simulated host. The host's future never completes, because turmoil would stop ticking it.
 
-pub mod gate;
-pub mod webhook;
+pub(crate) mod gate;
+pub(crate) mod webhook;
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ use super::trace::Trace;
 
 /// The inputs for starting a node's process.
 #[derive(Clone)]
-pub struct NodeProcess {
+pub(crate) struct NodeProcess {
     pub computer: Arc<Computer>,
     pub settings: Settings,
     /// Whether the outcomes of holds feed bot detection.

@@ -109,7 +109,7 @@ pub struct Plan {
 
 /// The ID of the event whose tickets are scanned, returned and exchanged. Only `shop::patron` buys them, so it is not
 /// among `sale_ids`.
-pub const THEATRE: u64 = 4_800;
+pub(crate) const THEATRE: u64 = 4_800;
 
 /// The cluster secret.
 const SECRET: &str = "between simulated peers";
@@ -131,7 +131,7 @@ const THEATRE_SEED: u64 = 0x706c_6179_000e_4000;
 const EXTRAS_SEED: u64 = 0x6578_7472_6173_0000;
 
 /// The thresholds for bot detection. They are low because runs are short.
-pub const BOT_LIMITS: RiskLimits = RiskLimits {
+pub(crate) const BOT_LIMITS: RiskLimits = RiskLimits {
     address_per_min: 0,
     device_per_min: 4,
     slow_beyond: 3,
@@ -285,7 +285,7 @@ impl Plan {
         }
     }
 
-    pub fn has_second_site(&self) -> bool {
+    pub(crate) fn has_second_site(&self) -> bool {
         self.faults.iter().any(|kind| kind.is_takeover())
     }
 
@@ -471,7 +471,7 @@ impl Plan {
     }
 
     /// Plans three busy nodes with frequent snapshots, and only these faults in quick succession.
-    pub fn focused(seed: u64, faults: &[Kind]) -> Plan {
+    pub(crate) fn focused(seed: u64, faults: &[Kind]) -> Plan {
         let base = Plan::from_seed(seed);
         // With odd seeds, the venue is sold out most of the time.
         let (rows, standing) = match seed % 2 {
@@ -521,7 +521,7 @@ impl Plan {
     }
 
     /// Returns the activities that this plan is expected to exercise.
-    pub fn activities(&self) -> Vec<Activity> {
+    pub(crate) fn activities(&self) -> Vec<Activity> {
         use Activity::*;
         let mut activities = Vec::new();
         if self.has_operators() {
@@ -590,63 +590,63 @@ impl Plan {
     }
 
     /// Returns the event IDs of the ordinary sales.
-    pub fn sale_ids(&self) -> impl Iterator<Item = u64> {
+    pub(crate) fn sale_ids(&self) -> impl Iterator<Item = u64> {
         (1..=self.sales).map(|sale| 4_700 + sale)
     }
 
     /// Returns the group in which a sale is created.
-    pub fn group_of(&self, sale: u64) -> GroupId {
+    pub(crate) fn group_of(&self, sale: u64) -> GroupId {
         let mut sales = self.sale_ids().chain(fixture::events().map(|it| it.0));
         let number = sales.position(|id| id == sale).unwrap_or(0);
         1 + number as GroupId % self.sale_groups
     }
 
     /// Returns the IDs of the events with a waiting room.
-    pub fn room_ids(&self) -> impl Iterator<Item = u64> {
+    pub(crate) fn room_ids(&self) -> impl Iterator<Item = u64> {
         self.sale_ids().take(self.rooms as usize)
     }
 
     /// Returns the IDs of the events with a price list.
-    pub fn priced_ids(&self) -> impl Iterator<Item = u64> {
+    pub(crate) fn priced_ids(&self) -> impl Iterator<Item = u64> {
         // The first `rooms` sales have waiting rooms. Either all of the remaining sales have prices, or none does.
         let priced = if self.has_prices { usize::MAX } else { 0 };
         self.sale_ids().skip(self.rooms as usize).take(priced)
     }
 
-    pub fn has_payments(&self) -> bool {
+    pub(crate) fn has_payments(&self) -> bool {
         self.priced_ids().next().is_some()
     }
 
-    pub fn has_theatre(&self) -> bool {
+    pub(crate) fn has_theatre(&self) -> bool {
         self.theatre && self.has_payments()
     }
 
     /// Returns the ids of the events that ordinary buyers go to.
-    pub fn shop_ids(&self) -> impl Iterator<Item = u64> {
+    pub(crate) fn shop_ids(&self) -> impl Iterator<Item = u64> {
         self.sale_ids()
             .chain(self.has_inventory.then_some(inventory::SALE))
     }
 
     /// Returns the ids of all events, the theatre's too.
-    pub fn all_ids(&self) -> impl Iterator<Item = u64> {
+    pub(crate) fn all_ids(&self) -> impl Iterator<Item = u64> {
         self.shop_ids().chain(self.has_theatre().then_some(THEATRE))
     }
 
     /// Returns `all_ids`, followed by the events and the organiser of the product workload.
-    pub fn actor_ids(&self) -> impl Iterator<Item = u64> {
+    pub(crate) fn actor_ids(&self) -> impl Iterator<Item = u64> {
         let product = fixture::actors().filter(|_| self.has_product);
         self.all_ids().chain(product.map(|it| it.0))
     }
 
     /// Returns the number of nodes that the cluster starts with.
-    pub fn founders(&self) -> u64 {
+    pub(crate) fn founders(&self) -> u64 {
         match self.solo_time {
             Some(_) => 1,
             None => self.nodes,
         }
     }
 
-    pub fn settings(&self, id: NodeId) -> Settings {
+    pub(crate) fn settings(&self, id: NodeId) -> Settings {
         let founders = (1..=self.founders()).map(|id| Founder {
             id,
             peer_address: peer_address(id),
@@ -736,7 +736,7 @@ impl Plan {
     }
 
     /// Returns the longest time that a healthy cluster may take to elect its leaders.
-    pub fn election_limit(&self) -> Duration {
+    pub(crate) fn election_limit(&self) -> Duration {
         Duration::from_millis(self.timers.election_max * 6) + Duration::from_secs(2)
     }
 }
@@ -777,11 +777,11 @@ fn draw_faults(seed: u64) -> Vec<Kind> {
     faults
 }
 
-pub fn peer_address(id: NodeId) -> String {
+pub(crate) fn peer_address(id: NodeId) -> String {
     format!("{}:{PEER_PORT}", host_name(id))
 }
 
-pub fn partner_address(id: NodeId) -> String {
+pub(crate) fn partner_address(id: NodeId) -> String {
     format!("{}:{PARTNER_PORT}", host_name(id))
 }
 

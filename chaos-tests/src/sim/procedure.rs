@@ -100,7 +100,7 @@ impl Procedure {
         }
     }
 
-    pub fn replacement(plan: &Plan, old: NodeId, new: NodeId) -> Procedure {
+    pub(crate) fn replacement(plan: &Plan, old: NodeId, new: NodeId) -> Procedure {
         let steps = [
             Step::Add(new),
             Step::Promote(new),
@@ -277,7 +277,7 @@ fn unsettled_reason(sim: &Simulator) -> Option<String> {
 }
 
 /// Describes a group unless its leader has the expected number of voters and no membership change in progress.
-pub fn incomplete_reason(sim: &Simulator, group: GroupId) -> Option<String> {
+pub(crate) fn incomplete_reason(sim: &Simulator, group: GroupId) -> Option<String> {
     let nodes = sim.running_nodes().into_iter();
     let handles = nodes.filter_map(|id| sim.handle(id));
     let clusters: Vec<Cluster> = handles.map(|handle| handle.cluster).collect();

@@ -35,7 +35,7 @@ const FINISH_TIMEOUT: Duration = Duration::from_secs(90);
 const BASKET_MARGIN: Duration = Duration::from_secs(60);
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
-pub struct ProductClients {
+pub(crate) struct ProductClients {
     shared: Shared,
     rng: StdRng,
     running: Vec<Receiver<()>>,
@@ -50,7 +50,7 @@ struct Shared(Arc<Mutex<(Workload, Actors)>>);
 
 impl ProductClients {
     /// Creates the events and their organiser, and shares the offers.
-    pub fn set_up(sim: &mut Simulator, plan: &Arc<Plan>) -> Result<ProductClients, String> {
+    pub(crate) fn set_up(sim: &mut Simulator, plan: &Arc<Plan>) -> Result<ProductClients, String> {
         for SaleId(event) in fixture::events() {
             setup::create_sale(sim, plan, event)?;
         }
@@ -144,7 +144,7 @@ impl ProductClients {
     }
 
     /// Waits until the scripts have ended, and no message or transaction is under way.
-    pub fn finish(&mut self, sim: &mut Simulator) -> Result<(), String> {
+    pub(crate) fn finish(&mut self, sim: &mut Simulator) -> Result<(), String> {
         let deadline = sim.elapsed() + FINISH_TIMEOUT;
         let mut pause = POLL_INTERVAL;
         loop {
@@ -168,7 +168,7 @@ impl ProductClients {
     }
 
     /// Carries out the series updates that arrive after `finish`, when the resolver of a takeover reaches an event late.
-    pub fn finish_late_updates(&mut self, sim: &mut Simulator) -> Result<(), String> {
+    pub(crate) fn finish_late_updates(&mut self, sim: &mut Simulator) -> Result<(), String> {
         let has_update = |sale: &Sale| sale.next_series_update().is_some();
         if self.count_running() == 0 && self.read_all(sim)?.values().any(has_update) {
             self.start(sim, generators::run_admin_tasks);
@@ -214,7 +214,7 @@ impl Shared {
 }
 
 /// Returns the workload's actors from replicas that agree.
-pub fn actors_of(replicas: &[Replica]) -> Actors {
+pub(crate) fn actors_of(replicas: &[Replica]) -> Actors {
     let first = fixture::actors().filter_map(|id| {
         let state = replicas.iter().find(|it| it.sale == id.0)?.state.clone()?;
         Some((id, Sale::restore(*state).ok()?))

@@ -31,7 +31,7 @@ use super::plan::{Plan, THEATRE};
 use super::trace::Trace;
 
 /// The provider's name on the simulated network, and in the nodes' configuration.
-pub const HOST: &str = "bank";
+pub(crate) const HOST: &str = "bank";
 const ADDRESS: &str = "bank:7301";
 const SECRET: &str = "between the provider and the nodes";
 /// Gives the provider its own random stream.
@@ -95,7 +95,7 @@ enum Event {
 
 /// The result of a visit to the payment page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum PayResult {
+pub(crate) enum PayResult {
     Paid,
     Down,
     /// The link is invalid or expired, or the payment is closed.
@@ -168,19 +168,19 @@ impl Provider {
     }
 
     /// Stops injecting failures, and sends webhooks to these nodes. Events that are already scheduled still occur.
-    pub fn heal(&self, nodes: Vec<NodeId>) {
+    pub(crate) fn heal(&self, nodes: Vec<NodeId>) {
         let mut bank = self.bank();
         bank.nodes = nodes;
         bank.is_healed = true;
         bank.is_down = false;
     }
 
-    pub fn add_node(&self, node: NodeId) {
+    pub(crate) fn add_node(&self, node: NodeId) {
         self.bank().nodes.push(node);
     }
 
     /// Returns whether no event is scheduled and no webhook is in flight.
-    pub fn is_idle(&self) -> bool {
+    pub(crate) fn is_idle(&self) -> bool {
         let bank = self.bank();
         bank.queue.is_empty() && bank.in_flight == 0
     }
@@ -195,7 +195,7 @@ impl Provider {
     }
 
     /// Pays on the page at `url`, as a buyer would.
-    pub fn pay(&self, url: &str) -> PayResult {
+    pub(crate) fn pay(&self, url: &str) -> PayResult {
         let now_ms = self.inner.now.ms();
         let mut bank = self.bank();
         if bank.is_down {
@@ -268,7 +268,7 @@ impl Provider {
     }
 
     /// Refunds all or a part of a payment in the dashboard, or opens a dispute.
-    pub fn refund_or_dispute(&self, id: PaymentId) {
+    pub(crate) fn refund_or_dispute(&self, id: PaymentId) {
         let (now_ms, mut bank) = (self.inner.now.ms(), self.bank());
         let divisor = bank.rng.random_range(1..=3);
         if bank.rng.random() {

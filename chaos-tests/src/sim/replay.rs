@@ -36,7 +36,7 @@ use crate::product::fixture;
 use crate::product::messages::MessageMonitor;
 
 #[derive(Default)]
-pub struct Replay {
+pub(crate) struct Replay {
     sales: BTreeMap<u64, Sale>,
     /// Sales that met a poison pill and have not been unfrozen.
     frozen: BTreeSet<u64>,
@@ -48,7 +48,7 @@ pub struct Replay {
 }
 
 /// Replays `(group, index, payload)` entries, which must be in log order, as far as the replicas have applied them.
-pub fn replay_log(entries: &[(GroupId, u64, Bytes)], replicas: &[Replica]) -> Replay {
+pub(crate) fn replay_log(entries: &[(GroupId, u64, Bytes)], replicas: &[Replica]) -> Replay {
     let last_index = replicas
         .iter()
         .map(|replica| (replica.sale, replica.summary.applied_index));
@@ -160,7 +160,7 @@ impl Replay {
     }
 
     /// Returns the replay's own violations, and one for each replica that differs from it.
-    pub fn compare(self, replicas: &[Replica]) -> Vec<String> {
+    pub(crate) fn compare(self, replicas: &[Replica]) -> Vec<String> {
         let (sales, mut violations) = (self.sales, self.violations);
         for replica in replicas {
             let Replica {

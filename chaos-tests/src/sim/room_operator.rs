@@ -66,12 +66,12 @@ impl RoomOperator {
         }
     }
 
-    pub fn set_end(&mut self, until: Duration) {
+    pub(crate) fn set_end(&mut self, until: Duration) {
         self.until = until;
     }
 
     /// Returns whether a required action or the key rotation has not occurred yet.
-    pub fn has_missing_actions(&self) -> bool {
+    pub(crate) fn has_missing_actions(&self) -> bool {
         let is_missing = |action: &Activity| self.counts.get(*action) == 0;
         let rotation = self.rotation.as_ref();
         !self.rooms.is_empty() && REQUIRED.iter().any(is_missing)
@@ -98,7 +98,7 @@ impl RoomOperator {
     }
 
     /// Returns a sale whose room has not reached its final state.
-    pub fn unfinished(&self) -> Option<u64> {
+    pub(crate) fn unfinished(&self) -> Option<u64> {
         let is_done = |room: &&RoomState| {
             let expected = room.expected.as_ref();
             let needs_action = |expected: &Expected| {

@@ -71,7 +71,7 @@ pub fn run(plan: Plan, file: Option<&Path>) -> std::io::Result<RunResult> {
 }
 
 /// Like `run`, but first calls `before` on the run's thread.
-pub fn run_after(
+pub(crate) fn run_after(
     before: impl FnOnce() + Send,
     plan: Plan,
     file: Option<&Path>,

@@ -29,7 +29,7 @@ use super::simulator::Simulator;
 use super::{inventory, shop};
 use crate::product::fixture;
 
-pub use room::CLUB;
+pub(crate) use room::CLUB;
 
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
 const STEP_TIMEOUT: Duration = Duration::from_secs(8);
@@ -41,7 +41,7 @@ const PRICES_KEYS: u64 = 3 << 39;
 const THEATRE_ROWS: usize = 30;
 
 /// Starts the cluster and its sales, and returns the partners' API keys.
-pub fn set_up(sim: &mut Simulator, plan: &Arc<Plan>) -> Result<ApiKeys, String> {
+pub(crate) fn set_up(sim: &mut Simulator, plan: &Arc<Plan>) -> Result<ApiKeys, String> {
     for id in 1..=plan.founders() {
         sim.add(id);
     }
@@ -192,7 +192,7 @@ fn put_terms(
 }
 
 /// Returns whether a buyer key identifies the same person across partners in this sale.
-pub fn shares_keys(sale: u64) -> bool {
+pub(crate) fn shares_keys(sale: u64) -> bool {
     sale.is_multiple_of(2)
 }
 
@@ -232,14 +232,14 @@ async fn create_on_leader(handle: &NodeHandle, plan: &Plan, sale: u64, group: Gr
 
 /// The definite outcome of an organiser's command.
 #[derive(Clone, Copy, Debug)]
-pub enum Decision {
+pub(crate) enum Decision {
     Done { log_index: u64 },
     Rejected(Rejection),
 }
 
 /// Submits an organiser's command through a node's gateway. Returns `None` if it failed or its outcome is unknown, in
 /// which case it can be retried with the same key.
-pub async fn submit(
+pub(crate) async fn submit(
     handle: &NodeHandle,
     sale: u64,
     key: u128,
@@ -259,7 +259,11 @@ pub async fn submit(
 }
 
 /// Works like `submit`, for any caller's encoded command.
-pub async fn submit_record(handle: &NodeHandle, actor: SaleId, records: Bytes) -> Option<Decision> {
+pub(crate) async fn submit_record(
+    handle: &NodeHandle,
+    actor: SaleId,
+    records: Bytes,
+) -> Option<Decision> {
     struct ReplySink(mpsc::Sender<Bytes>);
     impl AnswerReceiver for ReplySink {
         fn answer(&self, packed: Bytes, _: u32) {

@@ -11,7 +11,7 @@ mod coupon_race;
 pub mod history;
 mod patron;
 pub(super) mod payer;
-pub mod queue_history;
+pub(crate) mod queue_history;
 mod queue_status;
 mod request;
 mod session;
@@ -141,21 +141,21 @@ impl Shop {
     }
 
     /// Spawns a task on the shop's host from outside it.
-    pub fn spawn_job(&self, job: Job) {
+    pub(crate) fn spawn_job(&self, job: Job) {
         // The shop's host never stops, so this cannot fail.
         self.inner.job_sender.send(job).ok();
     }
 
     /// Asks all clients to stop after their current purchase.
-    pub fn close(&self) {
+    pub(crate) fn close(&self) {
         self.inner.stop.store(true, Ordering::Relaxed);
     }
 
-    pub fn is_closing(&self) -> bool {
+    pub(crate) fn is_closing(&self) -> bool {
         self.inner.stop.load(Ordering::Relaxed)
     }
 
-    pub fn active_clients(&self) -> usize {
+    pub(crate) fn active_clients(&self) -> usize {
         self.inner.active_clients.load(Ordering::Relaxed)
     }
 
@@ -165,7 +165,7 @@ impl Shop {
     }
 
     /// Switches to these nodes after the fault phase. From now on, every call must be answered in time.
-    pub fn heal(&self, nodes: Vec<NodeId>) {
+    pub(crate) fn heal(&self, nodes: Vec<NodeId>) {
         if let Some(provider) = &self.inner.provider {
             provider.heal(nodes.clone());
         }
@@ -175,7 +175,7 @@ impl Shop {
         self.inner.is_healed.store(true, Ordering::Relaxed);
     }
 
-    pub fn add_node(&self, node: NodeId) {
+    pub(crate) fn add_node(&self, node: NodeId) {
         if let Some(provider) = &self.inner.provider {
             provider.add_node(node);
         }
@@ -183,7 +183,7 @@ impl Shop {
     }
 
     /// Fails over to these nodes after the first site is lost. They may lag behind it, so forget the revisions seen.
-    pub fn change_sites(&self, nodes: &[NodeId]) {
+    pub(crate) fn change_sites(&self, nodes: &[NodeId]) {
         *self.nodes_lock() = nodes.to_vec();
         let mut history = self.history();
         history.site_lost_ms = Some(self.now_ms());

@@ -21,7 +21,7 @@ use super::provider;
 use super::trace::Trace;
 
 /// The partners' host.
-pub const SHOP: &str = "shop";
+pub(crate) const SHOP: &str = "shop";
 
 /// The delay before a process that exited is restarted.
 const RESTART_AFTER: Duration = Duration::from_millis(700);
@@ -123,7 +123,7 @@ impl Simulator {
         Ok(())
     }
 
-    pub fn run_for(&mut self, duration: Duration) -> Result<(), String> {
+    pub(crate) fn run_for(&mut self, duration: Duration) -> Result<(), String> {
         let until = self.turmoil.elapsed() + duration;
         while self.turmoil.elapsed() < until {
             self.step()?;
@@ -132,7 +132,7 @@ impl Simulator {
     }
 
     /// Runs until `reached` returns true. Returns `Ok(false)` on timeout.
-    pub fn run_until(
+    pub(crate) fn run_until(
         &mut self,
         timeout: Duration,
         mut reached: impl FnMut(&mut Simulator) -> bool,
@@ -147,16 +147,16 @@ impl Simulator {
         Ok(false)
     }
 
-    pub fn is_up(&self, id: NodeId) -> bool {
+    pub(crate) fn is_up(&self, id: NodeId) -> bool {
         self.computers.contains_key(&id) && !self.down.contains_key(&id)
     }
 
-    pub fn running_nodes(&self) -> Vec<NodeId> {
+    pub(crate) fn running_nodes(&self) -> Vec<NodeId> {
         let ids = self.computers.keys().copied();
         ids.filter(|id| self.is_up(*id)).collect()
     }
 
-    pub fn handle(&self, id: NodeId) -> Option<NodeHandle> {
+    pub(crate) fn handle(&self, id: NodeId) -> Option<NodeHandle> {
         self.computers.get(&id)?.handle()
     }
 
@@ -169,7 +169,7 @@ impl Simulator {
     }
 
     /// Cuts the power: the computer sends nothing more, and unsynced writes are lost or torn.
-    pub fn cut_power(&mut self, id: NodeId, until: Option<Duration>) {
+    pub(crate) fn cut_power(&mut self, id: NodeId, until: Option<Duration>) {
         let unplugged = self.isolate(id);
         self.take_down(id, until);
         let computer = &self.computers[&id];
@@ -200,7 +200,7 @@ impl Simulator {
     }
 
     /// Starts a process on a computer that is switched off.
-    pub fn restart(&mut self, id: NodeId) {
+    pub(crate) fn restart(&mut self, id: NodeId) {
         let Some(down) = self.down.remove(&id) else {
             return;
         };
@@ -211,16 +211,16 @@ impl Simulator {
     }
 
     /// Switches a computer off permanently.
-    pub fn retire(&mut self, id: NodeId) {
+    pub(crate) fn retire(&mut self, id: NodeId) {
         self.take_down(id, None);
     }
 
-    pub fn is_retired(&self, id: NodeId) -> bool {
+    pub(crate) fn is_retired(&self, id: NodeId) -> bool {
         self.down.get(&id).is_some_and(|down| down.until.is_none())
     }
 
     /// Restarts every computer that is only temporarily down.
-    pub fn restart_all(&mut self) {
+    pub(crate) fn restart_all(&mut self) {
         let due = self.down.iter().filter(|(_, down)| down.until.is_some());
         let due: Vec<NodeId> = due.map(|(id, _)| *id).collect();
         for id in due {
@@ -235,11 +235,11 @@ impl Simulator {
         ids.chain([SHOP.to_owned()]).chain(provider).collect()
     }
 
-    pub fn break_links(&mut self, fault: LinkFault) -> LinkFaultId {
+    pub(crate) fn break_links(&mut self, fault: LinkFault) -> LinkFaultId {
         self.links.add(&mut self.turmoil, fault)
     }
 
-    pub fn repair_links(&mut self, fault: LinkFaultId) {
+    pub(crate) fn repair_links(&mut self, fault: LinkFaultId) {
         self.links.remove(&mut self.turmoil, fault);
     }
 
@@ -253,7 +253,7 @@ impl Simulator {
 
     /// Spawns a job on a node, and returns a receiver for its result. The receiver fails if the process is not running,
     /// or stops first.
-    pub fn spawn_on<T, F, Fut>(&self, id: NodeId, job: F) -> oneshot::Receiver<T>
+    pub(crate) fn spawn_on<T, F, Fut>(&self, id: NodeId, job: F) -> oneshot::Receiver<T>
     where
         T: Send + 'static,
         F: FnOnce(NodeHandle) -> Fut + Send + 'static,
@@ -273,7 +273,7 @@ impl Simulator {
     }
 
     /// Spawns a job on a node, and runs the simulation until it finishes. Returns `Ok(None)` if it does not.
-    pub fn run_on<T, F, Fut>(
+    pub(crate) fn run_on<T, F, Fut>(
         &mut self,
         id: NodeId,
         timeout: Duration,

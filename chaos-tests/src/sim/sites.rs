@@ -20,19 +20,19 @@ pub struct Site {
 }
 
 /// The founders.
-pub const WEST: Site = Site {
+pub(crate) const WEST: Site = Site {
     name: "west",
     nodes: [1, 2, 3],
 };
 /// The nodes that begin as standbys.
-pub const EAST: Site = Site {
+pub(crate) const EAST: Site = Site {
     name: "east",
     nodes: [4, 5, 6],
 };
 
 impl Site {
     /// Returns whether this site leads every group, and has all their votes.
-    pub fn is_active(self, sim: &Simulator) -> bool {
+    pub(crate) fn is_active(self, sim: &Simulator) -> bool {
         let handles = self.nodes.iter().filter_map(|id| sim.handle(*id));
         let statuses = handles.flat_map(|handle| handle.cluster.status());
         // `settled` means that no membership change is in progress.
@@ -49,7 +49,7 @@ impl Site {
 }
 
 /// Returns the time from which a forced takeover may lose orders, in Unix milliseconds, or 0 if that is unknown.
-pub async fn complete_until_ms(handle: &NodeHandle) -> Result<u64, String> {
+pub(crate) async fn complete_until_ms(handle: &NodeHandle) -> Result<u64, String> {
     let survey = handle.cluster.site_progress(Some(EAST.name)).await;
     if survey.nodes != EAST.nodes || !survey.silent.is_empty() || !survey.missing.is_empty() {
         return Err(format!("the second site is incomplete: {survey:?}"));
@@ -59,7 +59,10 @@ pub async fn complete_until_ms(handle: &NodeHandle) -> Result<u64, String> {
 }
 
 /// Runs both commands of a forced takeover: reads how far the copies are complete, and accepts any later loss.
-pub async fn force_takeover(handle: &NodeHandle, monitor: &ApplyMonitor) -> anyhow::Result<()> {
+pub(crate) async fn force_takeover(
+    handle: &NodeHandle,
+    monitor: &ApplyMonitor,
+) -> anyhow::Result<()> {
     let since_ms = complete_until_ms(handle)
         .await
         .map_err(anyhow::Error::msg)?;

@@ -98,7 +98,7 @@ impl<K: Named> Tally<K> {
     }
 
     /// Returns the kinds that were enabled but never occurred, and so were not really tested.
-    pub fn never_happened(&self) -> Vec<K> {
+    pub(crate) fn never_happened(&self) -> Vec<K> {
         let enabled = self.enabled.iter().copied();
         enabled.filter(|kind| self.counts.get(*kind) == 0).collect()
     }
@@ -221,7 +221,7 @@ impl Summary {
     }
 
     /// Returns the names of the enabled faults and activities that never occurred.
-    pub fn never_happened(&self) -> Vec<&'static str> {
+    pub(crate) fn never_happened(&self) -> Vec<&'static str> {
         let faults = self.faults.never_happened().into_iter().map(Kind::name);
         let activities = self.coverage.never_happened().into_iter();
         faults.chain(activities.map(Activity::name)).collect()
@@ -231,7 +231,7 @@ impl Summary {
         self.violations == 0 && self.never_happened().is_empty()
     }
 
-    pub fn speedup(&self) -> f64 {
+    pub(crate) fn speedup(&self) -> f64 {
         self.simulated.as_secs_f64() / self.elapsed.as_secs_f64().max(f64::EPSILON)
     }
 

@@ -47,7 +47,7 @@ impl Trace {
     }
 
     /// Sets the timestamp of later events.
-    pub fn set_now(&self, now: Duration) {
+    pub(crate) fn set_now(&self, now: Duration) {
         self.lock().now = now;
     }
 
@@ -104,11 +104,11 @@ impl Trace {
     }
 
     /// Returns the latest lines, oldest first.
-    pub fn tail(&self) -> Vec<String> {
+    pub(crate) fn tail(&self) -> Vec<String> {
         self.lock().tail.iter().cloned().collect()
     }
 
-    pub fn flush(&self) -> io::Result<()> {
+    pub(crate) fn flush(&self) -> io::Result<()> {
         self.lock()
             .file
             .as_mut()

@@ -46,7 +46,7 @@ pub struct Replica {
 }
 
 /// Reads the state of every sale on a node.
-pub async fn inspect(handle: NodeHandle) -> Vec<Replica> {
+pub(crate) async fn inspect(handle: NodeHandle) -> Vec<Replica> {
     let mut replicas = Vec::new();
     for actor in handle.sales.actors() {
         let SaleId(sale) = actor.id();
@@ -87,7 +87,7 @@ pub async fn inspect(handle: NodeHandle) -> Vec<Replica> {
 }
 
 /// Returns why the replicas have not converged: some are missing, busy or different.
-pub fn unsettled_reason(plan: &Plan, replicas: &[Replica]) -> Option<String> {
+pub(crate) fn unsettled_reason(plan: &Plan, replicas: &[Replica]) -> Option<String> {
     for sale in plan.actor_ids() {
         let copies = replicas.iter().filter(|replica| replica.sale == sale);
         // After a planned switch to a second site, the old site keeps its replicas as non-voting standbys.
@@ -163,7 +163,7 @@ pub fn check(plan: &Plan, replicas: &[Replica], history: &History) -> Vec<String
 }
 
 /// Checks only the orders, for a run whose replicas did not converge.
-pub fn check_orders_only(history: &History) -> Vec<String> {
+pub(crate) fn check_orders_only(history: &History) -> Vec<String> {
     let mut errors = Vec::new();
     check_orders(history, &mut errors);
     errors

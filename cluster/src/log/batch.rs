@@ -36,7 +36,7 @@ impl Batch {
     }
 
     /// Adds a frame, and returns its offset in the batch.
-    pub fn push_frame(
+    pub(crate) fn push_frame(
         &mut self,
         kind: Kind,
         group: GroupId,
@@ -63,7 +63,7 @@ impl Batch {
     }
 
     /// Returns the size on disk of a batch with `len` bytes of frames.
-    pub fn file_len_of(len: usize) -> usize {
+    pub(crate) fn file_len_of(len: usize) -> usize {
         (BATCH_HEADER + len).div_ceil(SECTOR_DATA_LEN) * SECTOR
     }
 

@@ -63,7 +63,7 @@ pub fn log_id(term: u64, index: u64) -> LogId {
     }
 }
 
-pub fn entry_body(entry: &Entry) -> (Kind, Cow<'_, [u8]>) {
+pub(crate) fn entry_body(entry: &Entry) -> (Kind, Cow<'_, [u8]>) {
     match &entry.payload {
         EntryPayload::Blank => (Kind::Blank, Cow::Borrowed(&[])),
         EntryPayload::Normal(payload) => (Kind::Application, Cow::Borrowed(&payload.0)),
@@ -75,7 +75,7 @@ pub fn entry_body(entry: &Entry) -> (Kind, Cow<'_, [u8]>) {
 }
 
 /// Returns the approximate size of an entry's body, for limiting memory use and message sizes.
-pub fn entry_len(entry: &Entry) -> usize {
+pub(crate) fn entry_len(entry: &Entry) -> usize {
     match &entry.payload {
         EntryPayload::Blank => 0,
         EntryPayload::Normal(payload) => payload.0.len(),
@@ -83,7 +83,7 @@ pub fn entry_len(entry: &Entry) -> usize {
     }
 }
 
-pub fn decode_entry(kind: Kind, term: u64, index: u64, body: Bytes) -> Option<Entry> {
+pub(crate) fn decode_entry(kind: Kind, term: u64, index: u64, body: Bytes) -> Option<Entry> {
     let payload = match kind {
         Kind::Application => EntryPayload::Normal(Payload(body)),
         Kind::Blank => EntryPayload::Blank,
@@ -137,17 +137,17 @@ fn decode_membership(body: &[u8]) -> Option<Membership<NodeId, Peer>> {
     Membership::new(configs, peers).ok()
 }
 
-pub const VOTE_LEN: usize = 9;
+pub(crate) const VOTE_LEN: usize = 9;
 
 /// Encodes a vote without its term, which is in the frame's header.
-pub fn encode_vote(vote: &Vote) -> [u8; VOTE_LEN] {
+pub(crate) fn encode_vote(vote: &Vote) -> [u8; VOTE_LEN] {
     let mut body = [0; VOTE_LEN];
     body[..8].copy_from_slice(&vote.leader_id.voted_for.to_le_bytes());
     body[8] = u8::from(vote.committed);
     body
 }
 
-pub fn decode_vote(term: u64, body: &[u8]) -> Option<Vote> {
+pub(crate) fn decode_vote(term: u64, body: &[u8]) -> Option<Vote> {
     if body.len() != VOTE_LEN || body[8] > 1 {
         return None;
     }
@@ -158,7 +158,7 @@ pub fn decode_vote(term: u64, body: &[u8]) -> Option<Vote> {
 
 /// Encodes the flags, padded to 8 bytes, and four pairs of `u64`: the vote's term and node, and the term and index of
 /// `committed`, `purged` and `last`.
-pub fn encode_meta(meta: &GroupMeta) -> [u8; META_LEN] {
+pub(crate) fn encode_meta(meta: &GroupMeta) -> [u8; META_LEN] {
     let GroupMeta {
         vote,
         committed,
@@ -188,7 +188,7 @@ pub fn encode_meta(meta: &GroupMeta) -> [u8; META_LEN] {
     body
 }
 
-pub fn decode_meta(body: &[u8]) -> Option<GroupMeta> {
+pub(crate) fn decode_meta(body: &[u8]) -> Option<GroupMeta> {
     if body.len() != META_LEN {
         return None;
     }

@@ -18,7 +18,7 @@ use crate::disk::{self, Disk};
 /// How long to wait before retrying on a full disk.
 const FULL_RETRY: Duration = Duration::from_secs(1);
 
-pub struct FileManager {
+pub(crate) struct FileManager {
     pub disk: Arc<dyn Disk>,
     pub shared: Arc<Shared>,
     /// Holds one prepared segment.

@@ -27,9 +27,9 @@ use crc32fast::Hasher;
 use crate::types::GroupId;
 
 pub const SECTOR: usize = 512;
-pub const STAMP_LEN: usize = 4;
+pub(crate) const STAMP_LEN: usize = 4;
 /// Bytes of data in a sector.
-pub const SECTOR_DATA_LEN: usize = SECTOR - STAMP_LEN;
+pub(crate) const SECTOR_DATA_LEN: usize = SECTOR - STAMP_LEN;
 pub const BATCH_HEADER: usize = 28;
 pub const FRAME_HEADER: usize = 36;
 
@@ -39,7 +39,7 @@ const VERSION: u32 = 1;
 
 /// The limit for indexes, sequence numbers and segment numbers. A larger value can only be corrupt, and counting on
 /// from it could overflow.
-pub const COUNT_MAX: u64 = u64::MAX >> 1;
+pub(crate) const COUNT_MAX: u64 = u64::MAX >> 1;
 
 /// The type of a frame. The numbers are stored on disk.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -110,7 +110,7 @@ impl FrameHeader {
     }
 
     /// Computes the header's checksum, continuing from `chain`, and encodes the header.
-    pub fn encode_chained(&mut self, chain: u32) -> [u8; FRAME_HEADER] {
+    pub(crate) fn encode_chained(&mut self, chain: u32) -> [u8; FRAME_HEADER] {
         let mut bytes = self.encode();
         self.crc = crc(chain, &bytes[..FRAME_HEADER - 4]);
         bytes[FRAME_HEADER - 4..].copy_from_slice(&self.crc.to_le_bytes());
@@ -146,7 +146,7 @@ impl FrameHeader {
     }
 
     /// Decodes a header, and verifies that its checksum continues from `chain`.
-    pub fn decode_chained(bytes: &[u8], chain: u32) -> Option<FrameHeader> {
+    pub(crate) fn decode_chained(bytes: &[u8], chain: u32) -> Option<FrameHeader> {
         let header = Self::decode(bytes)?;
         (crc(chain, &bytes[..FRAME_HEADER - 4]) == header.crc).then_some(header)
     }
@@ -210,7 +210,7 @@ impl BatchHeader {
 }
 
 /// Encodes sector 0 of segment `number`.
-pub fn segment_header(number: u64, file_len: u64) -> [u8; SECTOR] {
+pub(crate) fn segment_header(number: u64, file_len: u64) -> [u8; SECTOR] {
     let mut bytes = [0; SECTOR];
     bytes[0..4].copy_from_slice(&SEGMENT_MAGIC.to_le_bytes());
     bytes[4..8].copy_from_slice(&VERSION.to_le_bytes());
@@ -237,14 +237,19 @@ fn mix(value: u64) -> u64 {
 }
 
 /// Returns the file offset at which `len` bytes of data that start at `offset` end, allowing for stamps.
-pub fn end_of(offset: u64, len: usize) -> u64 {
+pub(crate) fn end_of(offset: u64, len: usize) -> u64 {
     let in_sector = offset as usize % SECTOR;
     let sectors_passed = (in_sector + len) / SECTOR_DATA_LEN;
     offset + (len + sectors_passed * STAMP_LEN) as u64
 }
 
 /// Copies `len` bytes of data out of raw sectors, from `offset` on, leaving out the stamps.
-pub fn copy_without_stamps(raw: &[u8], mut offset: usize, mut len: usize, out: &mut Vec<u8>) {
+pub(crate) fn copy_without_stamps(
+    raw: &[u8],
+    mut offset: usize,
+    mut len: usize,
+    out: &mut Vec<u8>,
+) {
     out.reserve(len);
     while len > 0 {
         let take = (SECTOR_DATA_LEN - offset % SECTOR).min(len);

@@ -18,8 +18,8 @@ use std::sync::Arc;
 use super::format::{COUNT_MAX, SECTOR, crc, is_zero, u32_at, u64_at};
 use crate::disk::{self, Disk, File};
 
-pub const PRIMARY: &str = "acknowledged.mark";
-pub const SECONDARY: &str = "acknowledged.twin";
+pub(crate) const PRIMARY: &str = "acknowledged.mark";
+pub(crate) const SECONDARY: &str = "acknowledged.twin";
 const TEMPORARY: &str = "acknowledged.tmp";
 const MAGIC: u32 = 0x4b52_414d; // "MARK"
 const LEN: usize = 32;

@@ -84,10 +84,6 @@ impl LogMetrics {
         self.fsyncs.get()
     }
 
-    pub fn written_bytes(&self) -> u64 {
-        self.written_bytes.get()
-    }
-
     pub(super) fn observe_batch(&self, frames: usize, bytes: usize, sync: Duration) {
         self.fsyncs.inc();
         self.fsync_seconds.observe(sync.as_secs_f64());

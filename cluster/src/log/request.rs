@@ -13,7 +13,7 @@ use crate::types::{Entry, GroupId, LogId, Vote};
 pub type CompletionCallback = Box<dyn FnOnce(io::Result<()>) + Send>;
 
 /// Returns a completion callback, and the receiver of its result.
-pub fn completion() -> (CompletionCallback, oneshot::Receiver<io::Result<()>>) {
+pub(crate) fn completion() -> (CompletionCallback, oneshot::Receiver<io::Result<()>>) {
     let (sender, receiver) = oneshot::channel();
     // The caller may have stopped waiting.
     let done = move |result| drop(sender.send(result));
@@ -57,7 +57,7 @@ pub enum Request {
 
 impl Request {
     /// Returns the request's completion callback, if it has one.
-    pub fn into_done(self) -> Option<CompletionCallback> {
+    pub(crate) fn into_done(self) -> Option<CompletionCallback> {
         match self {
             Request::Append { done, .. }
             | Request::Vote { done, .. }

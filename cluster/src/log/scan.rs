@@ -73,7 +73,7 @@ impl<'a> Scanner<'a> {
     }
 
     /// Returns the mark of the batch before this segment, according to the header of the segment's first batch.
-    pub fn before_first(&self) -> Result<Mark, OpenError> {
+    pub(crate) fn before_first(&self) -> Result<Mark, OpenError> {
         let header = self.bytes.get(SECTOR..).and_then(BatchHeader::decode);
         let header = header.ok_or_else(|| self.corrupt("the first batch is damaged"))?;
         Ok(Mark {

@@ -42,7 +42,7 @@ pub async fn prepare(disk: &dyn Disk, number: u64, len: u64) -> io::Result<Segme
 }
 
 /// Removes the temporary file of an interrupted `prepare`.
-pub async fn remove_unfinished(disk: &dyn Disk) -> io::Result<()> {
+pub(crate) async fn remove_unfinished(disk: &dyn Disk) -> io::Result<()> {
     match disk.remove(PREPARING).await {
         Err(error) if error.kind() != io::ErrorKind::NotFound => Err(error),
         _ => Ok(()),

@@ -214,7 +214,7 @@ impl State {
     }
 
     /// Records that the writer has added a queued truncation to its batch.
-    pub fn dequeue_truncation(&mut self, group: GroupId) {
+    pub(crate) fn dequeue_truncation(&mut self, group: GroupId) {
         if let Some(state) = self.groups.get_mut(&group) {
             state.truncations_queued = state.truncations_queued.saturating_sub(1);
         }
@@ -222,7 +222,7 @@ impl State {
 
     /// Returns a group's commit position if it is safe to persist. It is not while a truncation is queued, because the
     /// disk may still hold a superseded entry at that index.
-    pub fn committed_on_disk(&self, group: GroupId) -> Option<LogId> {
+    pub(crate) fn committed_on_disk(&self, group: GroupId) -> Option<LogId> {
         let state = self.groups.get(&group)?;
         let committed = state.meta.committed;
         committed.filter(|_| state.truncations_queued == 0)
@@ -244,7 +244,13 @@ impl State {
     }
 
     /// Records where an entry was synced.
-    pub fn on_entry_synced(&mut self, group: GroupId, index: u64, serial: u64, location: Location) {
+    pub(crate) fn on_entry_synced(
+        &mut self,
+        group: GroupId,
+        index: u64,
+        serial: u64,
+        location: Location,
+    ) {
         if let Some(used) = self.segments.get_mut(&location.segment) {
             let highest = used.highest.entry(group).or_insert(index);
             *highest = index.max(*highest);
@@ -260,7 +266,7 @@ impl State {
     }
 
     /// Records a synced truncation. The removed entries no longer pin their segments.
-    pub fn on_truncation_synced(&mut self, group: GroupId, after: Option<LogId>) {
+    pub(crate) fn on_truncation_synced(&mut self, group: GroupId, after: Option<LogId>) {
         for used in self.segments.values_mut() {
             match (after, used.highest.get_mut(&group)) {
                 (Some(after), Some(highest)) => *highest = after.index.min(*highest),
@@ -272,13 +278,13 @@ impl State {
         }
     }
 
-    pub fn on_purge_synced(&mut self, group: GroupId, upto: LogId) {
+    pub(crate) fn on_purge_synced(&mut self, group: GroupId, upto: LogId) {
         let purged = self.purged.entry(group).or_insert(upto.index);
         *purged = upto.index.max(*purged);
     }
 
     /// Records that a group's removal was synced.
-    pub fn on_forget_synced(&mut self, group: GroupId) {
+    pub(crate) fn on_forget_synced(&mut self, group: GroupId) {
         self.purged.remove(&group);
         for used in self.segments.values_mut() {
             used.highest.remove(&group);
@@ -286,7 +292,7 @@ impl State {
     }
 
     /// Queues the oldest segments for removal, up to the first with a live entry. Returns whether it queued any.
-    pub fn release_segments(&mut self) -> bool {
+    pub(crate) fn release_segments(&mut self) -> bool {
         let mut released = false;
         while self.segments.len() > 1 && self.pinning_groups().next().is_none() {
             if let Some((number, _)) = self.segments.pop_first() {
@@ -299,7 +305,7 @@ impl State {
 
     /// Returns the groups with live entries in the oldest segment. For example, a group whose highest index there is 90
     /// pins the segment until it is durably purged up to 90.
-    pub fn pinning_groups(&self) -> impl Iterator<Item = GroupId> + '_ {
+    pub(crate) fn pinning_groups(&self) -> impl Iterator<Item = GroupId> + '_ {
         let oldest = self.segments.values().next();
         let groups = oldest.into_iter().flat_map(|used| &used.highest);
         groups
@@ -312,7 +318,7 @@ impl State {
     }
 
     /// Drops the oldest cached entries that can be read from disk until the cache is small enough.
-    pub fn evict(&mut self, bytes_max: usize) {
+    pub(crate) fn evict(&mut self, bytes_max: usize) {
         if let Some(root) = self.groups.get_mut(&ROOT_GROUP) {
             self.cached_bytes -= root.shrink_cache(ROOT_ENTRIES_CACHED);
         }
@@ -346,7 +352,7 @@ impl State {
         }
     }
 
-    pub fn cached_bytes(&self) -> usize {
+    pub(crate) fn cached_bytes(&self) -> usize {
         self.cached_bytes
     }
 }
@@ -407,7 +413,7 @@ impl GroupState {
     }
 
     /// Adds the slot for an entry. Returns `None` unless the entry directly follows the last one.
-    pub fn push_slot(
+    pub(crate) fn push_slot(
         &mut self,
         id: LogId,
         len: u32,

@@ -10,9 +10,6 @@ use super::{Map, MapRejection, SaleState};
 use crate::level::{self, Level};
 use crate::types::GroupId;
 
-/// The first log level at which sales can be moved.
-pub const MOVES_LEVEL: Level = level::MOVES;
-
 /// The low bits of a sale's log index are its position in the group's log. The high bits are the number of the move
 /// that brought it to that group, so the index never decreases.
 const INDEX_BITS: u32 = 42;
@@ -205,7 +202,7 @@ impl Map {
         let stored = self
             .assignment(change.sale_id)
             .ok_or(MapRejection::UnknownSale)?;
-        if self.log_level() < MOVES_LEVEL || !next.is_valid() || next.moves < stored.moves {
+        if self.log_level() < level::MOVES || !next.is_valid() || next.moves < stored.moves {
             return Err(MapRejection::BadValue);
         }
         let mut groups = next.moving.iter().map(|it| it.to).chain([next.group]);

@@ -33,7 +33,7 @@ impl fmt::Debug for Halls {
 // Every replica must apply the same limits, so changing one needs a new version of the replicated log's rules.
 impl Halls {
     pub const HALL_BYTES_MAX: usize = 3 << 20;
-    pub const ORGANISER_BYTES_MAX: usize = 16 << 20;
+    pub(crate) const ORGANISER_BYTES_MAX: usize = 16 << 20;
     pub const CLUSTER_BYTES_MAX: usize = 64 << 20;
     /// A smaller hall counts as this size, which bounds their number.
     const COUNTED_BYTES_MIN: usize = 32 << 10;

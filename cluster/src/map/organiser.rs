@@ -37,10 +37,6 @@ impl Map {
         self.sales.values().chain(self.organisers.values())
     }
 
-    pub fn actors_mut(&mut self) -> impl Iterator<Item = &mut SaleEntry> {
-        self.sales.values_mut().chain(self.organisers.values_mut())
-    }
-
     pub fn insert_actor(&mut self, entry: SaleEntry) {
         if Map::ORGANISER_IDS.contains(&entry.sale_id) {
             self.organisers.insert(entry.sale_id, entry);

@@ -6,7 +6,7 @@ use onsale_proto::log::v1 as pb;
 use super::{Map, MapRejection};
 
 /// The limit on unmatched payments. Beyond it, providers are asked to retry their webhooks later.
-pub const UNMATCHED_PAYMENTS_MAX: usize = 10_000;
+pub(crate) const UNMATCHED_PAYMENTS_MAX: usize = 10_000;
 /// The maximum length of a provider name or charge ID, in bytes.
 const NAME_MAX: usize = 255;
 

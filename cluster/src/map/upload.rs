@@ -59,7 +59,7 @@ impl fmt::Debug for Uploads {
 impl Uploads {
     pub const FILE_BYTES_MAX: usize = 1 << 20;
     /// An organiser's quota below log level 4.
-    pub const ORGANISER_BYTES_MAX: usize = 32 << 20;
+    pub(crate) const ORGANISER_BYTES_MAX: usize = 32 << 20;
     /// The cluster's quota below log level 4.
     pub const CLUSTER_BYTES_MAX: usize = 128 << 20;
     /// A smaller file counts as this size, which bounds the number of files.
@@ -203,7 +203,7 @@ impl Map {
 
     /// Checks that an upload is valid and fits the quotas. Returns the organiser's replaced pictures that have to be
     /// freed early to make room for it.
-    pub fn check_upload(&self, put: &PutUpload) -> Result<Vec<String>, MapRejection> {
+    pub(crate) fn check_upload(&self, put: &PutUpload) -> Result<Vec<String>, MapRejection> {
         let mut freed = Vec::new();
         if self.upload_entry(&put.id).is_some() {
             return Ok(freed);

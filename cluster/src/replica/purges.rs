@@ -15,7 +15,7 @@ pub(super) struct Purges {
 
 impl Purges {
     /// Returns the index to request next, which is at most `upto`.
-    pub fn next_index(&self, upto: u64) -> u64 {
+    pub(crate) fn next_index(&self, upto: u64) -> u64 {
         let requested = self.requested.load(Ordering::Relaxed);
         let step = upto.saturating_sub(RESERVE).max(requested + 1).min(upto);
         self.requested.store(step, Ordering::Relaxed);

@@ -47,7 +47,7 @@ impl Slots {
     }
 
     /// Waits until `slot` may be used for a small entry.
-    pub async fn admit_small(&self, slot: &mut Slot) {
+    pub(crate) async fn admit_small(&self, slot: &mut Slot) {
         slot.small_permit = self.small.clone().acquire_owned().await.ok();
     }
 }

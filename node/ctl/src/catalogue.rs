@@ -51,7 +51,7 @@ impl Catalogue {
         Catalogue(events)
     }
 
-    pub fn read_if(client: &Client, is_needed: bool) -> Catalogue {
+    pub(crate) fn read_if(client: &Client, is_needed: bool) -> Catalogue {
         if is_needed {
             Catalogue::read(client)
         } else {
@@ -82,7 +82,7 @@ impl Catalogue {
     }
 
     /// Returns a timestamp in the time zone of an event.
-    pub fn local_time(&self, event: u64, at: &str) -> String {
+    pub(crate) fn local_time(&self, event: u64, at: &str) -> String {
         let zone = self.0.get(&event).map(|it| it.time_zone.as_str());
         crate::venue_time::in_zone(at, zone.unwrap_or_default())
     }
@@ -100,7 +100,7 @@ impl Catalogue {
 }
 
 /// Returns the start in the venue's time.
-pub fn local_start(entry: &EventEntry) -> Option<String> {
+pub(crate) fn local_start(entry: &EventEntry) -> Option<String> {
     date(entry.starts_at_local.as_deref()?)
 }
 

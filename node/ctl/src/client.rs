@@ -72,7 +72,7 @@ impl Client {
     }
 
     /// Returns a client that retries a call that an election interrupted. All its calls must be safe to repeat.
-    pub fn with_election_retries(&self) -> Client {
+    pub(crate) fn with_election_retries(&self) -> Client {
         Client {
             waits_for_leader: true,
             ..self.clone()
@@ -80,7 +80,7 @@ impl Client {
     }
 
     /// Returns a client for the node at `host:port`, with the same scheme, key and trust.
-    pub fn for_address(&self, address: &str) -> Client {
+    pub(crate) fn for_address(&self, address: &str) -> Client {
         let (scheme, _) = self.url.split_once("://").unwrap_or_default();
         Client {
             url: format!("{scheme}://{address}"),
@@ -115,7 +115,7 @@ impl Client {
         &self.url
     }
 
-    pub fn has_idempotency_key(&self) -> bool {
+    pub(crate) fn has_idempotency_key(&self) -> bool {
         self.idempotency_key.is_some()
     }
 
@@ -124,7 +124,7 @@ impl Client {
     }
 
     /// Like `get`, but returns `None` for an error with this reason code.
-    pub fn get_optional<T: DeserializeOwned>(
+    pub(crate) fn get_optional<T: DeserializeOwned>(
         &self,
         reason: &str,
         path: &str,
@@ -138,7 +138,7 @@ impl Client {
         }
     }
 
-    pub fn get_bytes(&self, path: &str) -> anyhow::Result<Vec<u8>> {
+    pub(crate) fn get_bytes(&self, path: &str) -> anyhow::Result<Vec<u8>> {
         self.read_body(self.send("GET", path, Vec::new())?)
     }
 
@@ -151,7 +151,11 @@ impl Client {
     }
 
     /// Like `post`, with a body that is already encoded.
-    pub fn post_text<T: DeserializeOwned>(&self, path: &str, body: Vec<u8>) -> anyhow::Result<T> {
+    pub(crate) fn post_text<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: Vec<u8>,
+    ) -> anyhow::Result<T> {
         self.read_json(self.send("POST", path, body)?)
     }
 
@@ -160,7 +164,11 @@ impl Client {
     }
 
     /// Like `put`, with a body that is already encoded.
-    pub fn put_text<T: DeserializeOwned>(&self, path: &str, body: Vec<u8>) -> anyhow::Result<T> {
+    pub(crate) fn put_text<T: DeserializeOwned>(
+        &self,
+        path: &str,
+        body: Vec<u8>,
+    ) -> anyhow::Result<T> {
         self.read_json(self.send("PUT", path, body)?)
     }
 

@@ -9,7 +9,7 @@ use crate::client::Client;
 use crate::events;
 
 /// Drops a title that adds nothing, and adds a hint. Titles of server errors stay, because scripts retry on them.
-pub fn for_terminal(mut problem: Problem) -> Problem {
+pub(crate) fn for_terminal(mut problem: Problem) -> Problem {
     let (title, detail) = (problem.title.to_lowercase(), problem.detail.to_lowercase());
     let title_is_redundant = title
         .split(' ')
@@ -43,7 +43,12 @@ pub fn for_terminal(mut problem: Problem) -> Problem {
 }
 
 /// Explains why the state of a sale rules out `verb`. Returns any other error as it is.
-pub fn wrong_state(client: &Client, event: u64, verb: &str, error: anyhow::Error) -> anyhow::Error {
+pub(crate) fn wrong_state(
+    client: &Client,
+    event: u64,
+    verb: &str,
+    error: anyhow::Error,
+) -> anyhow::Error {
     // A refusal by a waiting room has `opens_at`, and its own advice.
     let phase = error
         .downcast_ref::<Problem>()
@@ -59,7 +64,7 @@ pub fn wrong_state(client: &Client, event: u64, verb: &str, error: anyhow::Error
 }
 
 /// Names the state of a sale and the command that applies in it.
-pub fn state_advice(client: &Client, event: u64, phase: &str) -> String {
+pub(crate) fn state_advice(client: &Client, event: u64, phase: &str) -> String {
     // A refusal names the stored phase, which stays open after the sales window.
     let has_closed = || {
         let summary = client.get::<EventSummary>(&format!("/v1/events/{event}"));

@@ -118,7 +118,7 @@ pub fn find(events: &[EventEntry], text: &str) -> anyhow::Result<u64> {
 }
 
 /// Like `find`, but if all matches are performances of one series, returns its original event, or else its earliest.
-pub fn find_in_series(events: &[EventEntry], text: &str) -> anyhow::Result<u64> {
+pub(crate) fn find_in_series(events: &[EventEntry], text: &str) -> anyhow::Result<u64> {
     let mut matching = named(events, text);
     matching.sort_by_key(|event| (event.series_id != Some(event.event_id), start_ms(event)));
     let is_one_series = matching.iter().all(|event| {

@@ -13,7 +13,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 /// The size limit of a response, and therefore of the files in which responses are saved.
-pub const SAVED_BYTES_MAX: usize = 256 << 20;
+pub(crate) const SAVED_BYTES_MAX: usize = 256 << 20;
 
 pub fn now_ms() -> u64 {
     UNIX_EPOCH
@@ -36,12 +36,12 @@ pub fn lock(file: &Path) -> anyhow::Result<File> {
     Ok(lock)
 }
 
-pub fn read_bytes(file: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
+pub(crate) fn read_bytes(file: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
     onsale_units::file::read(file, bytes_max)
         .with_context(|| format!("cannot read {}", file.display()))
 }
 
-pub fn read_text(file: &Path, bytes_max: usize) -> anyhow::Result<String> {
+pub(crate) fn read_text(file: &Path, bytes_max: usize) -> anyhow::Result<String> {
     let bytes = read_bytes(file, bytes_max)?;
     let text = onsale_units::file::decode(&bytes)
         .map_err(|error| anyhow!("{}: {error}", file.display()))?;
@@ -49,7 +49,7 @@ pub fn read_text(file: &Path, bytes_max: usize) -> anyhow::Result<String> {
 }
 
 /// Reads a policy. Only the cluster can check it fully, because it names partners and destinations.
-pub fn read_policy(file: &Path) -> anyhow::Result<String> {
+pub(crate) fn read_policy(file: &Path) -> anyhow::Result<String> {
     // UTF-16 takes up to twice the bytes.
     let text = price_list::policy_text(&read_bytes(file, 2 * onsale_prices::policy::BYTES_MAX)?);
     let text = text.map_err(|problem| anyhow!("{}: {}", file.display(), problem.detail))?;
@@ -83,7 +83,7 @@ pub fn read_line(input: &mut impl BufRead) -> io::Result<Option<String>> {
 }
 
 /// Replaces a JSON file atomically and durably. Only its owner may read it.
-pub fn write_json(file: &Path, value: &impl Serialize) -> anyhow::Result<()> {
+pub(crate) fn write_json(file: &Path, value: &impl Serialize) -> anyhow::Result<()> {
     let write = || {
         let new = with_suffix(file, ".new");
         let mut out = File::options()

@@ -119,7 +119,7 @@ fn render_terms(json: Value) -> Output {
     report(json, lines, &[("purposes", "purpose keep_days statement")])
 }
 
-pub fn render_erased(json: Value) -> anyhow::Result<Output> {
+pub(crate) fn render_erased(json: Value) -> anyhow::Result<Output> {
     let erasure = report(json["erasure"].clone(), ERASURE_FIELDS, &[]).table;
     let kept = json["invoices_kept_until"].as_str();
     let kept = kept.map_or(String::new(), |day| format!("invoices kept until: {day}\n"));
@@ -127,7 +127,7 @@ pub fn render_erased(json: Value) -> anyhow::Result<Output> {
     Ok(Output::new(&json, table)?.unchanged_if(json["erased"] == 0, "no personal data matches"))
 }
 
-pub fn render_entries(json: Value) -> Output {
+pub(crate) fn render_entries(json: Value) -> Output {
     if let Some(events) = json.get("incomplete_events") {
         eprintln!(
             "warning: other spellings of the name may be missing for the events {events}, which are archived or \

@@ -65,7 +65,7 @@ fn check(client: &Client, entry: &EventEntry) -> Option<ProblemEvent> {
 }
 
 /// Describes an event's problems. `queue` is `None` if the event has no waiting room.
-pub fn diagnose(
+pub(crate) fn diagnose(
     entry: &EventEntry,
     summary: anyhow::Result<EventSummary>,
     queue: anyhow::Result<Option<Queue>>,

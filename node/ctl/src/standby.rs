@@ -17,7 +17,7 @@ use crate::client::Client;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long the command waits for a takeover. The takeover itself continues afterwards.
-pub const WATCH_TIMEOUT: Duration = Duration::from_secs(300);
+pub(crate) const WATCH_TIMEOUT: Duration = Duration::from_secs(300);
 
 #[derive(clap::Subcommand, Debug)]
 pub enum Verb {
@@ -153,7 +153,7 @@ fn take_over(client: &Client, request: &TakeOver) -> anyhow::Result<Output> {
 }
 
 /// Returns a line for each event that needs the operator's attention after a forced takeover.
-pub fn affected_events(takeover: &TakenOver) -> Vec<String> {
+pub(crate) fn affected_events(takeover: &TakenOver) -> Vec<String> {
     let mut lines = Vec::new();
     for event in &takeover.relisted_events {
         lines.push(format!(

@@ -21,13 +21,15 @@ use crate::catalogue::{Catalogue, local_start, start_ms};
 use crate::problems::ProblemList;
 use crate::venue_time;
 
-pub use forecast::{forecast, price_decision, price_proposal, recommendations};
+pub use forecast::{forecast, recommendations};
+pub(crate) use forecast::{price_decision, price_proposal};
 pub use orders::{holds, orders};
 pub use prices::{earnings, prices, quote};
-pub use seats::{applied, blocked, layout, seat_list};
+pub(crate) use seats::seat_list;
+pub use seats::{applied, blocked, layout};
 
 /// Returns "1 seat" or "2 seats".
-pub fn pluralise(count: impl std::fmt::Display, noun: &str) -> String {
+pub(crate) fn pluralise(count: impl std::fmt::Display, noun: &str) -> String {
     let count = count.to_string();
     let ending = if count == "1" { "" } else { "s" };
     format!("{count} {noun}{ending}")
@@ -384,7 +386,7 @@ pub fn groups(list: &GroupList) -> String {
 }
 
 /// Lists the fields of a sale actor's internal state, one per line.
-pub fn sale_state(state: &Value) -> String {
+pub(crate) fn sale_state(state: &Value) -> String {
     let mut table = new_table(&["", ""]);
     for (name, value) in state.as_object().into_iter().flatten() {
         let text = match value {

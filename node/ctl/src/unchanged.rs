@@ -42,7 +42,7 @@ pub fn reason(client: &Client, noun: &Noun) -> Option<&'static str> {
 }
 
 /// Runs a command, and returns whether `path` reads the same before and after it.
-pub fn run_and_compare<T>(
+pub(crate) fn run_and_compare<T>(
     client: &Client,
     path: &str,
     command: impl FnOnce() -> anyhow::Result<T>,

@@ -16,7 +16,7 @@ static EVENT: OnceLock<(Client, u64)> = OnceLock::new();
 /// Its time zone, which is read only if the command shows a timestamp.
 static ZONE: OnceLock<String> = OnceLock::new();
 
-pub fn use_event(client: &Client, event: u64) {
+pub(crate) fn use_event(client: &Client, event: u64) {
     EVENT.get_or_init(|| (client.with_timeout(READ_TIMEOUT), event));
 }
 
@@ -32,7 +32,7 @@ pub fn show(text: &str) -> String {
 }
 
 /// Returns RFC 3339, so that the result can be passed to another command. Other text is unchanged.
-pub fn in_zone(text: &str, zone: &str) -> String {
+pub(crate) fn in_zone(text: &str, zone: &str) -> String {
     match timestamp::parse(text).zip(Zone::find(zone)) {
         Some((at_ms, zone)) if zone.name() != "UTC" => zone.local(at_ms).to_string(),
         _ => text.to_owned(),

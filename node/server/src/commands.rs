@@ -1,7 +1,7 @@
 //! The subcommands of `onsale` that read a node's configuration or make its files.
 
 pub mod backup_drill;
-pub mod backup_source;
+pub(crate) mod backup_source;
 pub mod certs;
 pub mod key_test;
 pub mod languages;

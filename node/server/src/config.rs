@@ -115,7 +115,7 @@ pub struct ClusterConfig {
 
 impl ClusterConfig {
     /// The `host:port` of `join`, which may be written as a URL.
-    pub fn join_address(&self) -> &str {
+    pub(crate) fn join_address(&self) -> &str {
         let address = self.join.trim();
         let plain = address.strip_prefix("http://");
         let address = plain

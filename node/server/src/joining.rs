@@ -81,7 +81,7 @@ pub async fn join(
 
 /// Waits until this *founder*, one of the configured initial nodes, belongs to a cluster. If another founder (the
 /// *inviter*) already runs a restored or recovered cluster, this node joins that one.
-pub async fn found_or_join(
+pub(crate) async fn found_or_join(
     config: &Config,
     forward: &HttpForwarder,
     cluster: &Cluster,
@@ -98,7 +98,7 @@ pub async fn found_or_join(
 
 /// Creates a new cluster's first operator key, and prints it once, with a sign-in link for the console. Only the
 /// founding node calls this.
-pub async fn create_first_key(cluster: &Cluster, admin: &Admin, url: &str) {
+pub(crate) async fn create_first_key(cluster: &Cluster, admin: &Admin, url: &str) {
     let new_key = match random() {
         Ok(random) => key::make(random),
         Err(error) => {

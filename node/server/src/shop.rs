@@ -1,7 +1,7 @@
 //! Hosting code for the storefront that `onsale serve` and `onsale shop` share: connections to nodes, and its listener.
 
 pub(crate) mod email_links;
-pub mod embedded;
+pub(crate) mod embedded;
 pub mod metrics;
 
 use std::io;
@@ -32,7 +32,7 @@ pub fn channel(address: &str, dial: Dial) -> anyhow::Result<Channel> {
 }
 
 /// Prints the shop's URL, which defaults to the address on which it listens.
-pub fn print_url(settings: &mut onsale_shop::Config, scheme: &str, address: &str) {
+pub(crate) fn print_url(settings: &mut onsale_shop::Config, scheme: &str, address: &str) {
     if settings.public_url.is_empty() {
         settings.public_url = format!("{scheme}://{address}");
     }
@@ -40,7 +40,7 @@ pub fn print_url(settings: &mut onsale_shop::Config, scheme: &str, address: &str
 }
 
 /// Raises the open-file limit, and caps the shop's connections at half of it, so that visitors cannot starve the log.
-pub fn limit_connections(settings: &mut onsale_shop::Config) {
+pub(crate) fn limit_connections(settings: &mut onsale_shop::Config) {
     let maximum = getrlimit(Resource::Nofile).maximum;
     let current = maximum;
     let _ = setrlimit(Resource::Nofile, Rlimit { current, maximum });

@@ -38,7 +38,7 @@ impl Signals {
 
 /// Transfers each group that this node leads to its most up-to-date reachable follower, and waits for the transfers to
 /// complete. A group that is not transferred in time elects a new leader instead.
-pub async fn transfer_leadership(cluster: &Cluster) {
+pub(crate) async fn transfer_leadership(cluster: &Cluster) {
     cluster.decline_leadership();
     if cluster.status().iter().any(|group| group.voters.len() > 1) {
         sleep(TRANSFER_GRACE).await;

@@ -30,7 +30,7 @@ pub mod venue;
 pub mod visitors;
 
 pub use call::{Answer, Call, Line, Rejected, Run};
-pub use client::{Client, ClientTransport, GaveUp};
+pub use client::{Client, GaveUp};
 pub use counter::TicketClient;
 pub use payment_stream::PaymentStream;
 pub use payments::Payments;

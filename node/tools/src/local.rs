@@ -528,7 +528,7 @@ const SYNC_MAX_MS: u64 = 20_000;
 const LOG_TAIL_LINES: usize = 12;
 const POLL_INTERVAL: Duration = Duration::from_millis(20);
 /// Recovery of a long log may take a while on a busy machine.
-pub const READY_WITHIN: Duration = Duration::from_secs(60);
+pub(crate) const READY_WITHIN: Duration = Duration::from_secs(60);
 
 /// Returns 32 random hexadecimal digits.
 pub(crate) fn secret() -> String {
@@ -538,7 +538,7 @@ pub(crate) fn secret() -> String {
 }
 
 /// Returns the CPU time that this process has used.
-pub fn own_cpu() -> io::Result<Duration> {
+pub(crate) fn own_cpu() -> io::Result<Duration> {
     process::own_cpu()
 }
 

@@ -3,7 +3,7 @@
 use crate::ids::{OrderId, PartnerId};
 
 /// The most debts that one command settles.
-pub const DEBTS_MAX: usize = 1_000;
+pub(crate) const DEBTS_MAX: usize = 1_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Creditor {

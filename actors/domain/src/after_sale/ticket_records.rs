@@ -67,7 +67,7 @@ impl TicketRecord {
     }
 
     /// Returns the holder's last entry or exit.
-    pub fn last_scan(&self) -> Option<&Scan> {
+    pub(crate) fn last_scan(&self) -> Option<&Scan> {
         self.scans.iter().rfind(|scan| scan.used_valid_code())
     }
 
@@ -75,7 +75,7 @@ impl TicketRecord {
         self.last_scan().is_some_and(|scan| !scan.is_exit)
     }
 
-    pub fn has_undone(&self, scan: &Scan) -> bool {
+    pub(crate) fn has_undone(&self, scan: &Scan) -> bool {
         self.undone
             .iter()
             .any(|(id, gate)| *id == scan.id && *gate == scan.gate)

@@ -12,7 +12,7 @@ use crate::sale::Sale;
 /// A leader takes no further entries from the outbox while a destination has this many messages to retry.
 pub const RETRYING_MAX: usize = 5_000;
 /// The most failed messages that a destination lists. Further ones are only counted.
-pub const FAILED_MAX: usize = 10_000;
+pub(crate) const FAILED_MAX: usize = 10_000;
 /// The longest cause, in bytes.
 pub const CAUSE_MAX: usize = 160;
 

@@ -62,7 +62,7 @@ impl Claim<'_> {
     }
 
     /// Returns the rules of which the other claims leave no use for this one.
-    pub fn used_up(&self, others: &[Claim<'_>]) -> impl Iterator<Item = u8> {
+    pub(crate) fn used_up(&self, others: &[Claim<'_>]) -> impl Iterator<Item = u8> {
         self.discounts.iter().filter_map(move |discount| {
             let max = discount.uses_max? as usize;
             let users = others
@@ -73,7 +73,7 @@ impl Claim<'_> {
     }
 
     /// Returns whether this claim counts towards the limit that `new` exceeds.
-    pub fn adds_to(&self, limit: Rejection, new: &Claim<'_>) -> bool {
+    pub(crate) fn adds_to(&self, limit: Rejection, new: &Claim<'_>) -> bool {
         match limit {
             Rejection::TransferLimit { .. } => self.is_awaited,
             Rejection::DiscountUsed => new

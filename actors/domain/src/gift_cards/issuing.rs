@@ -32,7 +32,7 @@ fn spell(hash: u128) -> String {
 
 impl List {
     /// Tax is due when a card is spent, not when it is sold.
-    pub fn suits_gift_cards(&self) -> bool {
+    pub(crate) fn suits_gift_cards(&self) -> bool {
         self.types.iter().all(|it| it.tax_ppm == 0)
     }
 }

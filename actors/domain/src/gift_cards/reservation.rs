@@ -26,7 +26,7 @@ impl Reservation {
 impl Sale {
     /// Returns what a card with this much `available` pays for a hold. A card cannot buy another one, which would
     /// escape a chargeback.
-    pub fn gift_card_credit(&self, hold: HoldId, available: i64) -> i64 {
+    pub(crate) fn gift_card_credit(&self, hold: HoldId, available: i64) -> i64 {
         match self
             .price_of_hold(hold)
             .filter(|_| !self.sells_gift_cards())

@@ -86,7 +86,7 @@ impl Plan {
     }
 
     /// Returns the local midnights at which a period starts and ends.
-    pub fn bounds_ms(&self, period: Period) -> (u64, u64) {
+    pub(crate) fn bounds_ms(&self, period: Period) -> (u64, u64) {
         let midnight = |day: Day| {
             let local_ms = u64::from(day).saturating_mul(DAY_MS);
             let with_offset_at =

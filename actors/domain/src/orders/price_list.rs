@@ -30,7 +30,7 @@ impl PriceList {
     }
 
     /// Returns a copy without the parts that only new holds need: the source file, promo codes and price table.
-    pub fn abridged(&self) -> PriceList {
+    pub(crate) fn abridged(&self) -> PriceList {
         let mut list = self.list.clone();
         list.prices = vec![vec![None; list.types.len()]];
         let types = list.types.iter_mut().map(|kind| &mut kind.audience);

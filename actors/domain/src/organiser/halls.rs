@@ -38,7 +38,7 @@ stored!(Halls: by_id);
 stored!(Hall: id name version is_adopted summary content);
 
 impl Hall {
-    pub fn counted_bytes(&self) -> u64 {
+    pub(crate) fn counted_bytes(&self) -> u64 {
         let bytes = self.summary.len().saturating_add(self.content.len());
         bytes.max(COUNTED_BYTES_MIN) as u64
     }

@@ -25,7 +25,7 @@ pub const FINISHED_MAX: usize = 200;
 /// No further recipient is tried while this many wait for another attempt.
 pub const RETRIES_MAX: usize = 2_000;
 /// The most late keys. Half of the room is kept for corrected addresses.
-pub const LATE_MAX: usize = 10_000;
+pub(crate) const LATE_MAX: usize = 10_000;
 /// Further failures are only counted.
 pub const FAILURES_MAX: usize = 100;
 pub const REMINDER_MS_MAX: u64 = 30 * 86_400_000;
@@ -135,7 +135,7 @@ stored!(Progress: id step next sent retries failures problem);
 
 impl Content {
     /// Returns the last start that a reminder is about, or `None` for another mailing.
-    pub fn reminds_of_ms(&self) -> Option<u64> {
+    pub(crate) fn reminds_of_ms(&self) -> Option<u64> {
         match &self.audience {
             Audience::Holders { filter, .. } => filter.reminded_starts_ms.last().copied(),
             Audience::Subscribers { .. } => None,
@@ -227,7 +227,7 @@ impl Mailings {
             .map(Arc::make_mut)
     }
 
-    pub fn has_active(&self) -> bool {
+    pub(crate) fn has_active(&self) -> bool {
         self.all.iter().any(|it| it.status == Status::Active)
     }
 

@@ -339,11 +339,6 @@ impl List {
         self.all_fees_in(channel).filter(|fee| !fee.by_post)
     }
 
-    /// Returns a channel's fees for delivery by post.
-    pub fn postage_in(&self, channel: ChannelId) -> impl Iterator<Item = &Fee> {
-        self.all_fees_in(channel).filter(|fee| fee.by_post)
-    }
-
     pub(super) fn all_fees_in(&self, channel: ChannelId) -> impl Iterator<Item = &Fee> {
         let fees = self.fees.iter();
         fees.filter(move |fee| fee.channels.is_empty() || fee.channels.contains(&channel.0))

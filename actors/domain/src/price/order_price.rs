@@ -203,7 +203,7 @@ impl List {
     /// Reprices the tickets that remain after a partial return, with the same rules in the same order. Tickets keep
     /// their tier, but other discounts that depended on the returned tickets are re-evaluated. `remaining` has the
     /// section of each remaining ticket, and `None` for each returned one.
-    pub fn price_remaining(
+    pub(crate) fn price_remaining(
         &self,
         price: &Price,
         remaining: &[Option<u16>],

@@ -50,7 +50,7 @@ impl Sale {
     }
 
     /// Returns a ticket's place before any move. The order's price list, policy and invoice refer to that place.
-    pub fn bought_place(&self, ticket: &Ticket) -> SeatRef {
+    pub(crate) fn bought_place(&self, ticket: &Ticket) -> SeatRef {
         let moved = self.extensions.moved.orders.get(&ticket.order);
         moved
             .and_then(|it| it.bought(ticket.number.place))

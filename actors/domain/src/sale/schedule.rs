@@ -108,7 +108,7 @@ impl Sale {
     }
 
     /// Returns the end of the ticket's slot or entry rules, or else that of the event.
-    pub fn ticket_ends_ms(&self, ticket: &Ticket) -> Option<u64> {
+    pub(crate) fn ticket_ends_ms(&self, ticket: &Ticket) -> Option<u64> {
         self.entry_ends_ms(self.ticket_class(ticket))
             .or(self.event_ends_ms())
     }

@@ -18,7 +18,7 @@ impl Sale {
     }
 
     /// Returns the slots that start at or after `from_ms` and before `until_ms`, by start.
-    pub fn slots_between(&self, from_ms: u64, until_ms: u64) -> &[Slot] {
+    pub(crate) fn slots_between(&self, from_ms: u64, until_ms: u64) -> &[Slot] {
         let position = |at_ms| self.slots().partition_point(|slot| slot.starts_ms < at_ms);
         self.slots()
             .get(position(from_ms)..position(until_ms))

@@ -117,7 +117,7 @@ impl Sale {
     }
 
     /// Returns the amount that a counter other than the order's partner collected for it.
-    pub fn collected_by_other_counters(&self, order: OrderId) -> i64 {
+    pub(crate) fn collected_by_other_counters(&self, order: OrderId) -> i64 {
         self.after_sale_record(order)
             .map_or(0, |record| record.taken_elsewhere)
     }

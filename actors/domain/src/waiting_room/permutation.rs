@@ -39,14 +39,6 @@ impl Permutation {
         }
     }
 
-    pub fn len(&self) -> u32 {
-        self.len
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.len == 0
-    }
-
     /// Returns the shuffled place of `rank`. Values outside the range map to themselves.
     pub fn place(&self, rank: u32) -> u32 {
         self.walk(rank, |number| {

@@ -33,7 +33,7 @@ impl Seed {
             .into()
     }
 
-    pub fn mixed_with(&self, beacon: Option<&Hash>) -> Seed {
+    pub(crate) fn mixed_with(&self, beacon: Option<&Hash>) -> Seed {
         match beacon {
             None => *self,
             Some(beacon) => Seed(

@@ -14,7 +14,7 @@ use super::{
 use crate::codec::command::encode_body;
 
 /// The log level from which a record may have the trailer.
-pub const NORMALIZATION_LEVEL: u8 = Feature::AnySpelling.level() as u8;
+pub(crate) const NORMALIZATION_LEVEL: u8 = Feature::AnySpelling.level() as u8;
 
 #[derive(Clone, Copy, Debug)]
 pub struct NormalizationTrailer<'a> {

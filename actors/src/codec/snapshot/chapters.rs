@@ -283,7 +283,7 @@ pub fn read(chapters: &[log::Chapter]) -> Result<SaleState, SnapshotDecodeError>
 }
 
 /// Encodes only the prices chapter. Audits read it alongside a dump in the legacy format, which has no prices.
-pub fn encode_prices(state: &SaleState) -> Option<log::Chapter> {
+pub(crate) fn encode_prices(state: &SaleState) -> Option<log::Chapter> {
     let prices = &state.prices;
     (!prices.lists.is_empty()).then(|| chapter(PRICES, &prices_to_proto(prices)))
 }

@@ -72,7 +72,7 @@ impl Copies {
         self.moved.get(&sale).copied().unwrap_or_default()
     }
 
-    pub fn is_arriving(&self, sale: SaleId) -> bool {
+    pub(crate) fn is_arriving(&self, sale: SaleId) -> bool {
         self.arrivals.contains_key(&sale)
     }
 

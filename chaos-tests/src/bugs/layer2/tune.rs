@@ -21,7 +21,7 @@ const SLOW: RaftTimers = RaftTimers {
 };
 
 /// Many readers, and one fault at a time, so that a majority keeps making progress.
-pub fn many_readers(plan: &mut Plan) {
+pub(crate) fn many_readers(plan: &mut Plan) {
     plan.timers = FAST;
     plan.overlaps = false;
     plan.watchers = 6;
@@ -29,7 +29,7 @@ pub fn many_readers(plan: &mut Plan) {
 
 /// A new leader with a slow disk hears from a quorum before it has applied what the old leader acknowledged. There are
 /// few buyers, so that no later entry tells the followers about the commit straight away.
-pub fn slow_apply(plan: &mut Plan) {
+pub(crate) fn slow_apply(plan: &mut Plan) {
     plan.timers = SLOW;
     plan.rows = 20;
     plan.standing = 200;
@@ -40,7 +40,7 @@ pub fn slow_apply(plan: &mut Plan) {
 }
 
 /// A deposed leader believes that it still leads for as long as possible.
-pub fn deposed_leader(plan: &mut Plan) {
+pub(crate) fn deposed_leader(plan: &mut Plan) {
     plan.timers = SLOW;
     plan.overlaps = false;
     plan.watchers = 6;
@@ -59,7 +59,7 @@ pub fn sold_out(plan: &mut Plan) {
 
 /// Writes span many sectors, because a returning node receives everything that it missed as log entries. The power
 /// fails again before the remains of the first cut have been overwritten.
-pub fn torn_writes(plan: &mut Plan) {
+pub(crate) fn torn_writes(plan: &mut Plan) {
     plan.timers = FAST;
     plan.buyers = 60;
     plan.pause_ms = 20;
@@ -74,7 +74,7 @@ pub fn torn_writes(plan: &mut Plan) {
 
 /// The cluster starts as a single busy node and keeps its whole log, so a node that is drained and promoted again
 /// replays the single-node period.
-pub fn grown_from_one_node(plan: &mut Plan) {
+pub(crate) fn grown_from_one_node(plan: &mut Plan) {
     *plan = plan.clone().grown();
     plan.timers = FAST;
     plan.nodes = 4;
@@ -83,13 +83,13 @@ pub fn grown_from_one_node(plan: &mut Plan) {
 }
 
 /// Short timeouts give the operator, and a node that waits for the operator, enough chances to act in one run.
-pub fn founded_together(plan: &mut Plan) {
+pub(crate) fn founded_together(plan: &mut Plan) {
     plan.timers = FAST;
     plan.solo_time = None;
 }
 
 /// Many calls are in flight when a leader is deposed, and they time out soon afterwards.
-pub fn busy_leader(plan: &mut Plan) {
+pub(crate) fn busy_leader(plan: &mut Plan) {
     plan.timers = FAST;
     plan.overlaps = false;
     plan.buyers = 24;
@@ -103,7 +103,7 @@ pub fn busy_leader(plan: &mut Plan) {
 }
 
 /// Calls time out while they are being written to disk.
-pub fn timeouts(plan: &mut Plan) {
+pub(crate) fn timeouts(plan: &mut Plan) {
     plan.timers = SLOW;
     plan.rows = 20;
     plan.standing = 200;
@@ -113,7 +113,7 @@ pub fn timeouts(plan: &mut Plan) {
 }
 
 /// Visitors continually join early or late, leave and are admitted. Few other buyers compete with them.
-pub fn waiting_rooms(plan: &mut Plan) {
+pub(crate) fn waiting_rooms(plan: &mut Plan) {
     plan.timers = FAST;
     plan.rooms = plan.sales;
     plan.rotates_key = false;
@@ -124,7 +124,7 @@ pub fn waiting_rooms(plan: &mut Plan) {
 }
 
 /// Like `waiting_rooms`, with an operator who sends commands to every waiting room.
-pub fn rooms_with_operator(plan: &mut Plan) {
+pub(crate) fn rooms_with_operator(plan: &mut Plan) {
     waiting_rooms(plan);
     plan.operators = true;
 }
@@ -136,14 +136,14 @@ pub fn bots(plan: &mut Plan) {
 }
 
 /// Like `waiting_rooms`, but usually too few tickets remain for a whole party.
-pub fn scarce_tickets(plan: &mut Plan) {
+pub(crate) fn scarce_tickets(plan: &mut Plan) {
     waiting_rooms(plan);
     plan.rows = 3;
     plan.standing = 4;
 }
 
 /// Many buyers pay through a provider, and there are enough seats for all of them.
-pub fn paying(plan: &mut Plan) {
+pub(crate) fn paying(plan: &mut Plan) {
     *plan = plan.clone().with_prices();
     plan.timers = FAST;
     plan.rows = 20;
@@ -154,7 +154,7 @@ pub fn paying(plan: &mut Plan) {
 }
 
 /// Like `rooms_with_operator`, while a deposed leader believes that it still leads for as long as possible.
-pub fn stale_rooms(plan: &mut Plan) {
+pub(crate) fn stale_rooms(plan: &mut Plan) {
     rooms_with_operator(plan);
     plan.timers = SLOW;
     plan.overlaps = false;
@@ -164,7 +164,7 @@ pub fn stale_rooms(plan: &mut Plan) {
 }
 
 /// Leaders die with many calls replicated but unanswered. The calls time out before a new leader is elected.
-pub fn unanswered_calls(plan: &mut Plan) {
+pub(crate) fn unanswered_calls(plan: &mut Plan) {
     plan.timers = SLOW;
     plan.buyers = 24;
     plan.pause_ms = 20;
@@ -176,7 +176,7 @@ pub fn unanswered_calls(plan: &mut Plan) {
 }
 
 /// Calls are repeated after the leader has changed.
-pub fn repeated_calls(plan: &mut Plan) {
+pub(crate) fn repeated_calls(plan: &mut Plan) {
     plan.timers = FAST;
     plan.repeats_after_ms = 3_000;
 }

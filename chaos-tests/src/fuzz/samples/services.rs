@@ -19,7 +19,7 @@ use onsale_prices::policy::PolicyContext;
 
 use super::START_MS;
 
-pub const POLICY: &str = r#"transfer = "free"
+pub(crate) const POLICY: &str = r#"transfer = "free"
 notifications = "shop"
 time_zone = "UTC"
 entry = { types = "adult", sections = "Stalls", doors = "north", times = 2, times_a_day = 3, pause = "4 min" }
@@ -31,7 +31,7 @@ reminder = { at = "2026-01-01T00:00Z", sale_opens = "2036-01-01T00:00Z" }
 unusual = { paying_longer_than = "1 h", unfinished_payments = 3, orders_per_address = 1 }
 "#;
 
-pub const INVENTORY_POLICY: &str = r#"groups = { types = "adult", buyers = 2, within = "1 h" }
+pub(crate) const INVENTORY_POLICY: &str = r#"groups = { types = "adult", buyers = 2, within = "1 h" }
 batch = { sections = "Floor", channels = 1, from = "2026-01-01T00:00Z", until = "2036-01-01T00:00Z", up_to = 9 }
 corporate = { channel = 2, hold = "3 days", tickets = 50 }
 "#;

@@ -55,7 +55,7 @@ impl Item<'_> {
     }
 
     /// Returns the number of revisions that the item consumed.
-    pub fn revision_count(&self) -> u64 {
+    pub(crate) fn revision_count(&self) -> u64 {
         match &self.kind {
             ItemKind::Done { call, done } => revision_count(*call, done.runs.len()),
             _ => 0,

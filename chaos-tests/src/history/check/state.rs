@@ -59,7 +59,7 @@ pub(super) struct State {
 
 impl State {
     /// Stands for a deadline that no response has revealed.
-    pub const DEADLINE_UNKNOWN: u64 = u64::MAX;
+    pub(crate) const DEADLINE_UNKNOWN: u64 = u64::MAX;
 
     pub fn new(setup: &Setup, pending: usize) -> State {
         let section = |size: &SectionSize| match size {
@@ -85,7 +85,7 @@ impl State {
     }
 
     /// Returns the earliest known deadline, and the width of that hold's expiry.
-    pub fn next_expiry(&self) -> Option<(u64, u64)> {
+    pub(crate) fn next_expiry(&self) -> Option<(u64, u64)> {
         let (deadline_ms, id) = self.deadlines.first()?;
         let hold = self.holds.get(id)?;
         (*deadline_ms < State::DEADLINE_UNKNOWN)
@@ -93,43 +93,43 @@ impl State {
     }
 
     /// Returns the width of the expiry of each hold with a known deadline, in order of expiry.
-    pub fn expiry_widths(&self) -> impl Iterator<Item = u64> {
+    pub(crate) fn expiry_widths(&self) -> impl Iterator<Item = u64> {
         let holds = self.deadlines.range(..(State::DEADLINE_UNKNOWN, Id(0)));
         holds.filter_map(|(_, id)| Some(self.holds.get(id)?.runs.len() as u64 + 1))
     }
 
     /// Returns the holds with an unknown deadline, each with the width of its expiry.
-    pub fn unknown_expiries(&self) -> impl Iterator<Item = (Id, u64)> {
+    pub(crate) fn unknown_expiries(&self) -> impl Iterator<Item = (Id, u64)> {
         let holds = self.deadlines.range((State::DEADLINE_UNKNOWN, Id(0))..);
         holds.filter_map(|(_, id)| Some((*id, self.holds.get(id)?.runs.len() as u64 + 1)))
     }
 
-    pub fn has_unknown_expiries(&self) -> bool {
+    pub(crate) fn has_unknown_expiries(&self) -> bool {
         self.unknown_expiries().next().is_some() || !self.phantoms.is_empty()
     }
 
-    pub fn phantoms(&self) -> &[u64] {
+    pub(crate) fn phantoms(&self) -> &[u64] {
         &self.phantoms
     }
 
-    pub fn phantoms_placed(&self) -> usize {
+    pub(crate) fn phantoms_placed(&self) -> usize {
         self.phantoms_placed
     }
 
-    pub fn place_phantom(&mut self, runs: u64) {
+    pub(crate) fn place_phantom(&mut self, runs: u64) {
         self.phantoms.push(runs);
         self.phantoms_placed += 1;
         self.revision += runs + 1;
     }
 
-    pub fn expire_phantom(&mut self, runs: u64) {
+    pub(crate) fn expire_phantom(&mut self, runs: u64) {
         if let Some(at) = self.phantoms.iter().position(|it| *it == runs) {
             self.phantoms.swap_remove(at);
             self.revision += runs + 1;
         }
     }
 
-    pub fn expire_unknown(&mut self, hold: Id) -> Result<(), String> {
+    pub(crate) fn expire_unknown(&mut self, hold: Id) -> Result<(), String> {
         let not_before_ms = self.holds.get(&hold).map_or(0, |hold| hold.not_before_ms);
         self.now_ms = self.now_ms.max(not_before_ms);
         self.end_hold(hold, HoldEnd::Expired, Seat::Free)
@@ -137,14 +137,14 @@ impl State {
     }
 
     /// Records that a hold, which was placed now or later, cannot expire within `ttl_ms`.
-    pub fn set_min_ttl(&mut self, hold: Id, ttl_ms: u64) {
+    pub(crate) fn set_min_ttl(&mut self, hold: Id, ttl_ms: u64) {
         if let Some(hold) = self.holds.get_mut(&hold) {
             hold.not_before_ms = self.now_ms.saturating_add(ttl_ms);
         }
     }
 
     /// Extends a hold to an unknown deadline.
-    pub fn extend_unknown(&mut self, hold: Id) -> Result<(), String> {
+    pub(crate) fn extend_unknown(&mut self, hold: Id) -> Result<(), String> {
         let done = Done {
             deadline_ms: State::DEADLINE_UNKNOWN,
             runs: self.runs_of(hold).unwrap_or_default().to_vec(),
@@ -154,7 +154,7 @@ impl State {
     }
 
     /// Drops the pending calls that can no longer take effect, because their hold or order has ended.
-    pub fn prune_pending(&mut self, pending: &[Pending<'_>]) {
+    pub(crate) fn prune_pending(&mut self, pending: &[Pending<'_>]) {
         let (hold_ends, orders) = (&self.hold_ends, &self.orders);
         self.open_calls.retain(|at| match pending[*at].call {
             Call::Place { hold } => pending[*at].runs.is_some() && !hold_ends.contains_key(&hold),
@@ -169,16 +169,16 @@ impl State {
     }
 
     /// Returns the seats of an active hold.
-    pub fn runs_of(&self, hold: Id) -> Option<&[Run]> {
+    pub(crate) fn runs_of(&self, hold: Id) -> Option<&[Run]> {
         self.holds.get(&hold).map(|hold| hold.runs.as_slice())
     }
 
-    pub fn runs_of_order(&self, order: Id) -> Option<&[Run]> {
+    pub(crate) fn runs_of_order(&self, order: Id) -> Option<&[Run]> {
         let (runs, paid) = self.orders.get(&order)?;
         paid.then_some(runs.as_slice())
     }
 
-    pub fn expire_next(&mut self) -> Result<(), String> {
+    pub(crate) fn expire_next(&mut self) -> Result<(), String> {
         let Some((deadline_ms, id)) = self.deadlines.first().copied() else {
             return Err("no hold is left to expire".to_owned());
         };

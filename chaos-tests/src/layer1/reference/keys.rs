@@ -14,7 +14,7 @@ const RETENTION_MS: u64 = 24 * 60 * 60 * 1000;
 const AHEAD_MAX_MS: u64 = 5 * 60 * 1000;
 
 /// With more commands than this, the domain's ring buffers could evict a key that this model still has.
-pub const COMMANDS_MAX: usize = 60_000;
+pub(crate) const COMMANDS_MAX: usize = 60_000;
 
 #[derive(Default)]
 pub(super) struct Keys {
@@ -33,7 +33,7 @@ fn key_time_ms(key: u128) -> u64 {
 
 impl Keys {
     /// Returns the stored outcome of a retry, or the rejection of a bad key. Returns `None` for a new call.
-    pub fn lookup(
+    pub(crate) fn lookup(
         &mut self,
         call: &Call,
         now_ms: u64,

@@ -112,7 +112,7 @@ impl Reference {
     }
 
     /// Recounts all seats, and returns whether the running totals are correct.
-    pub fn totals_are_correct(&self) -> bool {
+    pub(crate) fn totals_are_correct(&self) -> bool {
         let mut counted = Usage::default();
         for hold in self.holds.values() {
             counted.add((hold.buyer, hold.partner), hold.channel, hold.runs.seats());

@@ -62,7 +62,7 @@ impl Reference {
     }
 
     /// Returns whether the real sale's note and purposes match the model.
-    pub fn has_notes(&self, note: &str, purposes: &[Purpose]) -> bool {
+    pub(crate) fn has_notes(&self, note: &str, purposes: &[Purpose]) -> bool {
         let blocked = purposes.iter().flat_map(|purpose| {
             let seats = purpose.seats.iter().flat_map(|run| {
                 (run.first..run.first + u32::from(run.count)).map(|seat| SeatRef {

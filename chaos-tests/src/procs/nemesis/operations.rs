@@ -66,7 +66,7 @@ impl Harness {
     }
 
     /// Adds voters until the cluster has `nodes` nodes.
-    pub fn grow(&mut self, nodes: usize) -> Result<(), BoxError> {
+    pub(crate) fn grow(&mut self, nodes: usize) -> Result<(), BoxError> {
         while self.cluster.nodes.len() < nodes {
             self.add_voter()?;
         }

@@ -35,7 +35,7 @@ impl Harness {
     }
 
     /// Moves a cluster that the older version founded to this version, without finishing the upgrade.
-    pub fn run_current_version(&mut self) -> Result<(), BoxError> {
+    pub(crate) fn run_current_version(&mut self) -> Result<(), BoxError> {
         if self.cluster.plan.bootstrap != Bootstrap::BySecondBinary {
             return Ok(());
         }

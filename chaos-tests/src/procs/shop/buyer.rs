@@ -17,8 +17,8 @@ use super::call::{FinalOutcome, RetryPolicy, WriteRequest};
 use crate::history::record::{Call, Id, Run};
 
 /// The venue's two sections: rows of seats, and general admission.
-pub const SEATED: u16 = 0;
-pub const STANDING: u16 = 1;
+pub(crate) const SEATED: u16 = 0;
+pub(crate) const STANDING: u16 = 1;
 /// Buyers choose specific seats only among the first few, so that they compete for them.
 const CONTESTED_SEATS: u32 = 40;
 const READ_TIMEOUT: Duration = Duration::from_secs(1);
@@ -33,7 +33,7 @@ struct Buyer<'a> {
 }
 
 /// Buys until the shop closes.
-pub async fn buy(context: &ShopContext, number: u32, seed: u64) {
+pub(crate) async fn buy(context: &ShopContext, number: u32, seed: u64) {
     let wall: Arc<dyn WallClock> = Arc::new(MachineClock);
     let seed = seed << 8 ^ u64::from(number);
     let mut buyer = Buyer {
@@ -188,7 +188,7 @@ impl Buyer<'_> {
 }
 
 /// Returns the lines of a best-available hold in the seated section.
-pub fn best_available(quantity: u32) -> Vec<pb::HoldLine> {
+pub(crate) fn best_available(quantity: u32) -> Vec<pb::HoldLine> {
     let best = pb::BestAvailable {
         quantity,
         allow_split: true,

@@ -19,7 +19,7 @@ use crate::history::record::{Call, Done, Id, Op, Outcome, Reason, Rejected, Run,
 
 /// A write to a sale. All its attempts use the same idempotency key.
 #[derive(Clone, Debug)]
-pub struct WriteRequest {
+pub(crate) struct WriteRequest {
     pub sale: u64,
     pub client: u32,
     pub key: u128,
@@ -33,7 +33,7 @@ pub struct WriteRequest {
 
 /// The outcome of a request after all its attempts.
 #[derive(Clone, Debug, PartialEq)]
-pub enum FinalOutcome {
+pub(crate) enum FinalOutcome {
     Done(Done),
     Rejected(Reason),
     /// The request certainly had no effect.
@@ -43,14 +43,14 @@ pub enum FinalOutcome {
 }
 
 #[derive(Clone, Copy, Debug)]
-pub struct RetryPolicy {
+pub(crate) struct RetryPolicy {
     /// The timeout of one attempt.
     pub timeout: Duration,
     pub pause_max: Duration,
 }
 
 impl RetryPolicy {
-    pub const BUYER: RetryPolicy = RetryPolicy {
+    pub(crate) const BUYER: RetryPolicy = RetryPolicy {
         timeout: Duration::from_millis(1_000),
         pause_max: Duration::from_millis(60),
     };
@@ -72,7 +72,7 @@ const RESEND_DELAY: Duration = Duration::from_millis(20);
 
 impl ShopContext {
     /// Tries the nodes in turn until the outcome is certain, or further retries are useless or too late.
-    pub async fn execute(
+    pub(crate) async fn execute(
         &self,
         rng: &mut StdRng,
         write: &WriteRequest,
@@ -262,7 +262,7 @@ impl ShopContext {
     }
 
     /// Reads the state of all seats of a sale, and records the result.
-    pub async fn read_seats(
+    pub(crate) async fn read_seats(
         &self,
         index: usize,
         sale: u64,
@@ -295,7 +295,7 @@ impl ShopContext {
     }
 
     /// Reads an order from a node. Returns whether it is paid and its seats, or `None` if it does not exist.
-    pub async fn read_order(
+    pub(crate) async fn read_order(
         &self,
         index: usize,
         sale: u64,
@@ -405,7 +405,7 @@ fn parse_seats(reply: &pb::GetSeatsResponse) -> SeatView {
 }
 
 /// Returns the runs of consecutive seats whose bits are set.
-pub fn runs_of_bitmap(section: u16, seats: u32, bitmap: &[u8]) -> Vec<Run> {
+pub(crate) fn runs_of_bitmap(section: u16, seats: u32, bitmap: &[u8]) -> Vec<Run> {
     let mut runs: Vec<Run> = Vec::new();
     for seat in 0..seats {
         let byte = bitmap.get(seat as usize / 8).copied().unwrap_or(0);

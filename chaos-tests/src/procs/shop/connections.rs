@@ -55,11 +55,11 @@ impl Connections {
     }
 
     /// Sends nothing to a node that is not ready, as a load balancer does.
-    pub fn exclude(&self, node: usize) {
+    pub(crate) fn exclude(&self, node: usize) {
         self.excluded.store(node, Ordering::Relaxed);
     }
 
-    pub fn include_all(&self) {
+    pub(crate) fn include_all(&self) {
         self.exclude(NO_NODE);
     }
 

@@ -39,11 +39,11 @@ impl Recorder {
         }
     }
 
-    pub fn now_ns(&self) -> u64 {
+    pub(crate) fn now_ns(&self) -> u64 {
         self.started.elapsed().as_nanos() as u64
     }
 
-    pub fn ns_of(&self, time: Instant) -> u64 {
+    pub(crate) fn ns_of(&self, time: Instant) -> u64 {
         time.saturating_duration_since(self.started).as_nanos() as u64
     }
 
@@ -71,16 +71,16 @@ impl Recorder {
         state.records.push(Record::Op(op));
     }
 
-    pub fn set_last_error(&self, message: String) {
+    pub(crate) fn set_last_error(&self, message: String) {
         self.state().last_error = message;
     }
 
     /// Returns the number of successful writes.
-    pub fn write_count(&self) -> u64 {
+    pub(crate) fn write_count(&self) -> u64 {
         self.write_count.load(Ordering::Relaxed)
     }
 
-    pub fn last_error(&self) -> String {
+    pub(crate) fn last_error(&self) -> String {
         self.state().last_error.clone()
     }
 
@@ -95,7 +95,7 @@ impl Recorder {
 
     /// Returns the longest gap between two acknowledgements that overlaps `from..=to`, or `None` if nothing has been
     /// acknowledged since `to`.
-    pub fn longest_gap_ns(&self, from: u64, to: u64) -> Option<u64> {
+    pub(crate) fn longest_gap_ns(&self, from: u64, to: u64) -> Option<u64> {
         let mut times = self.state().acknowledged.clone();
         times.sort_unstable();
         if times.last().is_none_or(|last| *last < to) {
@@ -109,7 +109,7 @@ impl Recorder {
     }
 
     /// Returns the latency, including retries, of each successful hold that was first requested at `from` or later.
-    pub fn hold_latencies(&self, from: u64) -> Vec<Duration> {
+    pub(crate) fn hold_latencies(&self, from: u64) -> Vec<Duration> {
         let state = self.state();
         let mut first_attempts: BTreeMap<Id, u64> = BTreeMap::new();
         let mut latencies = Vec::new();
@@ -129,7 +129,7 @@ impl Recorder {
     }
 
     /// Discards acknowledgement times before `ns`, so that a long run stays fast.
-    pub fn forget_before(&self, ns: u64) {
+    pub(crate) fn forget_before(&self, ns: u64) {
         self.state().acknowledged.retain(|time| *time >= ns);
     }
 

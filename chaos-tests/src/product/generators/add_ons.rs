@@ -8,7 +8,7 @@ use super::Generator;
 use crate::product::draw::{Draw, cart, provider, standing};
 use crate::product::fixture::{ADD_ON, DATES};
 
-pub const GENERATORS: &[Generator] = &[(4, buy_later)];
+pub(crate) const GENERATORS: &[Generator] = &[(4, buy_later)];
 
 fn buy_later(d: &Draw<'_>) -> Option<()> {
     let d = &d.at(DATES[2])?;

@@ -16,7 +16,7 @@ use crate::product::fixture::{PARTNER, cost};
 use crate::product::gift_cards;
 use crate::product::oracle::Intent;
 
-pub const GENERATORS: &[Generator] = &[(12, buy_basket)];
+pub(crate) const GENERATORS: &[Generator] = &[(12, buy_basket)];
 
 fn buy_basket(d: &Draw<'_>) -> Option<()> {
     d.sale.has(Feature::Protocol).then_some(())?;

@@ -15,7 +15,7 @@ use crate::product::draw::{Draw, provider, reference, word};
 use crate::product::fixture::{self, DATES, PARTNER, STARTS_MS, cost};
 use crate::product::oracle::Intent;
 
-pub const GENERATORS: &[Generator] = &[(10, request_exchange), (2, change_during_transfer)];
+pub(crate) const GENERATORS: &[Generator] = &[(10, request_exchange), (2, change_during_transfer)];
 
 fn request_exchange(old: &Draw<'_>) -> Option<()> {
     let new = old.at(old.pick(DATES.into_iter().filter(|it| *it != old.event))?)?;

@@ -14,7 +14,7 @@ use super::Generator;
 use crate::product::draw::{Draw, cart, provider, standing};
 use crate::product::fixture::{self, PARTNER, REHEARSAL, STARTS_MS};
 
-pub const GENERATORS: &[Generator] = &[
+pub(crate) const GENERATORS: &[Generator] = &[
     (6, change_settings),
     (2, block_seat),
     (1, ask_question),

@@ -11,7 +11,7 @@ use super::inventory::{current_map, revision_to};
 use crate::product::draw::Draw;
 use crate::product::fixture::{ADD_ON, STARTS_MS};
 
-pub const GENERATORS: &[Generator] = &[(2, move_to_hall)];
+pub(crate) const GENERATORS: &[Generator] = &[(2, move_to_hall)];
 
 /// The new sections come in reverse order, so the tickets of an order change their positions.
 fn move_to_hall(d: &Draw<'_>) -> Option<()> {

@@ -12,7 +12,7 @@ use super::Generator;
 use crate::product::draw::Draw;
 use crate::product::fixture;
 
-pub const GENERATORS: &[Generator] = &[(5, revise), (2, change_status), (8, buy_new_place)];
+pub(crate) const GENERATORS: &[Generator] = &[(5, revise), (2, change_status), (8, buy_new_place)];
 
 pub(super) fn current_map(d: &Draw<'_>) -> Option<pb::SeatMap> {
     let layout = d

@@ -16,7 +16,7 @@ use super::Generator;
 use crate::product::draw::Draw;
 use crate::product::fixture::{self, DATES, PARTNER, RULES, SERIES, SHARED_RULES, STARTS_MS};
 
-pub const GENERATORS: &[Generator] = &[
+pub(crate) const GENERATORS: &[Generator] = &[
     (5, change_series),
     (1, reschedule),
     (3, change_offer),
@@ -33,7 +33,7 @@ pub const GENERATORS: &[Generator] = &[
     (5, run_admin_tasks),
 ];
 
-pub fn share_offers(d: &Draw<'_>) -> Option<()> {
+pub(crate) fn share_offers(d: &Draw<'_>) -> Option<()> {
     run_admin_tasks(d);
     let (d, _) = d.organiser()?;
     for rule in &RULES[..SHARED_RULES] {
@@ -44,7 +44,7 @@ pub fn share_offers(d: &Draw<'_>) -> Option<()> {
 }
 
 /// Stands in for the background tasks of the `admin` crate, which simulated nodes do not run.
-pub fn run_admin_tasks(d: &Draw<'_>) -> Option<()> {
+pub(crate) fn run_admin_tasks(d: &Draw<'_>) -> Option<()> {
     for date in DATES.into_iter().filter_map(|it| d.at(it)) {
         let inbox = &date.sale.extensions().series;
         for number in (inbox.finished..).take(inbox.updates.len()) {

@@ -9,7 +9,7 @@ use super::transactions::some_dates;
 use crate::product::draw::{Draw, cart, reference};
 use crate::product::oracle::Intent;
 
-pub const GENERATORS: &[Generator] = &[(5, renew_at_counter), (6, change_card)];
+pub(crate) const GENERATORS: &[Generator] = &[(5, renew_at_counter), (6, change_card)];
 
 fn season_order(d: &Draw<'_>) -> Option<OrderId> {
     let orders = d.sale.orders().map(|it| it.id);

@@ -17,7 +17,7 @@ use crate::product::draw::{Draw, cart, charge, provider, reference, standing, wo
 use crate::product::oracle::Intent;
 
 #[rustfmt::skip] // A table.
-pub const GENERATORS: &[Generator] = &[
+pub(crate) const GENERATORS: &[Generator] = &[
     (12, |d| d.confirm(d.place_hold(&d.options())?).map(drop)),
     (8, pay_online),
     (3, pay_within_limit),

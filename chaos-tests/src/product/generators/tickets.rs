@@ -14,7 +14,7 @@ use crate::product::draw::Draw;
 use crate::product::fixture::DESTINATION;
 
 #[rustfmt::skip] // A table.
-pub const GENERATORS: &[Generator] = &[
+pub(crate) const GENERATORS: &[Generator] = &[
     (3, change_ticket),
     (4, give),
     (2, wait),

@@ -20,7 +20,7 @@ use crate::product::draw::{Draw, cart, provider, reference};
 use crate::product::fixture::{self, DATES, PARTNER, cost};
 use crate::product::oracle::Intent;
 
-pub const GENERATORS: &[Generator] = &[
+pub(crate) const GENERATORS: &[Generator] = &[
     (22, exchange),
     (16, buy_season),
     (6, cancel_season),

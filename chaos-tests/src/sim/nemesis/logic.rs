@@ -52,7 +52,7 @@ pub(super) struct LogicFaults {
 
 impl LogicFaults {
     /// Returns whether other faults must wait, because a pending check holds only in an otherwise healthy cluster.
-    pub fn excludes_other_faults(&self) -> bool {
+    pub(crate) fn excludes_other_faults(&self) -> bool {
         let is_undetected = self
             .divergence
             .as_ref()
@@ -61,7 +61,7 @@ impl LogicFaults {
     }
 
     /// Returns whether a divergent replica is out of action, so that its group cannot lose another node.
-    pub fn lacks_a_voter(&self) -> bool {
+    pub(crate) fn lacks_a_voter(&self) -> bool {
         self.divergence.is_some()
     }
 
@@ -70,7 +70,7 @@ impl LogicFaults {
     }
 
     /// Describes a fault that is still in progress.
-    pub fn unfinished(&self) -> Option<String> {
+    pub(crate) fn unfinished(&self) -> Option<String> {
         let pill = self.pills.iter().next();
         let pill = pill.map(|(sale, pill)| format!("the frozen sale {sale}: {pill}"));
         pill.or_else(|| Some(self.divergence.as_ref()?.to_string()))

@@ -22,7 +22,7 @@ pub(super) struct Moves {
 }
 
 impl Moves {
-    pub fn unfinished(&self) -> Option<String> {
+    pub(crate) fn unfinished(&self) -> Option<String> {
         let pending = (!self.calls.is_empty()).then(|| "a move request is pending".to_owned());
         self.in_progress.clone().or(pending)
     }

@@ -23,7 +23,7 @@ const PORT: u16 = 7402;
 const NO_KEY: u128 = 0;
 
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
-pub enum GateCall {
+pub(crate) enum GateCall {
     /// Returns the order's number, if it is paid on this node's replica.
     Find { order: u128 },
     /// Returns whether the scan was recorded.
@@ -43,7 +43,7 @@ pub fn address(id: NodeId) -> String {
     format!("{}:{PORT}", host_name(id))
 }
 
-pub async fn listen(net: SimNet, handle: NodeHandle) {
+pub(crate) async fn listen(net: SimNet, handle: NodeHandle) {
     let local = address(handle.cluster.node_id());
     let handler = move |request: Request<Bytes>| {
         let handle = handle.clone();

@@ -14,7 +14,7 @@ use crate::sim::http::{self, Reply};
 use crate::sim::setup::{Decision, submit};
 
 /// The same route as in the HTTP API.
-pub const PATH: &str = "/payments/{provider}/webhook";
+pub(crate) const PATH: &str = "/payments/{provider}/webhook";
 const PORT: u16 = 7401;
 /// A repeated webhook changes nothing, so it needs no idempotency key.
 const NO_KEY: u128 = 0;
@@ -23,7 +23,7 @@ pub fn address(id: NodeId) -> String {
     format!("{}:{PORT}", host_name(id))
 }
 
-pub async fn listen(
+pub(crate) async fn listen(
     net: SimNet,
     computer: std::sync::Arc<Computer>,
     handle: NodeHandle,

@@ -16,7 +16,7 @@ pub struct ProviderLedger {
 
 /// The state of one payment.
 #[derive(Clone, Debug, Default)]
-pub struct Account {
+pub(crate) struct Account {
     pub charges: Vec<Charge>,
     /// Charges that a buyer has authorised but that have not arrived yet. Closing the payment does not stop them.
     pending_charges: u32,
@@ -25,7 +25,7 @@ pub struct Account {
 }
 
 /// Returns whether money has left a charge without a node asking for it.
-pub fn is_reversed_outside(charge: &Charge) -> bool {
+pub(crate) fn is_reversed_outside(charge: &Charge) -> bool {
     charge.dispute.is_some() || !charge.outside.is_empty()
 }
 
@@ -37,12 +37,12 @@ impl Account {
 }
 
 impl ProviderLedger {
-    pub fn accounts(&self) -> impl Iterator<Item = (PaymentId, &Account)> {
+    pub(crate) fn accounts(&self) -> impl Iterator<Item = (PaymentId, &Account)> {
         self.accounts.iter().map(|(id, account)| (*id, account))
     }
 
     /// Counts the refunds that are done and were for less than their charge.
-    pub fn partial_refunds(&self) -> u64 {
+    pub(crate) fn partial_refunds(&self) -> u64 {
         let charges = self.accounts.values().flat_map(|account| &account.charges);
         let parts = charges.flat_map(|charge| {
             let refunds = charge.refunds.iter();
@@ -53,25 +53,25 @@ impl ProviderLedger {
     }
 
     /// Returns whether a buyer may still pay. An unknown payment is open, because its page is just a signed link.
-    pub fn accepts(&self, id: PaymentId) -> bool {
+    pub(crate) fn accepts(&self, id: PaymentId) -> bool {
         self.accounts.get(&id).is_none_or(|it| !it.is_closed)
     }
 
-    pub fn expect_charges(&mut self, id: PaymentId, times: u32, stays_open: bool) {
+    pub(crate) fn expect_charges(&mut self, id: PaymentId, times: u32, stays_open: bool) {
         let account = self.accounts.entry(id).or_default();
         account.pending_charges += times;
         account.is_closed |= !stays_open;
     }
 
     /// Records the arrival of a pending charge.
-    pub fn add_charge(&mut self, id: PaymentId, charge: Charge) {
+    pub(crate) fn add_charge(&mut self, id: PaymentId, charge: Charge) {
         let account = self.accounts.entry(id).or_default();
         account.pending_charges = account.pending_charges.saturating_sub(1);
         account.charges.push(charge);
     }
 
     /// Returns `false` if the payment has been paid in another way.
-    pub fn start_debit(&mut self, id: PaymentId) -> bool {
+    pub(crate) fn start_debit(&mut self, id: PaymentId) -> bool {
         let debit = Account {
             pending_charges: 1,
             is_closed: true,
@@ -81,7 +81,7 @@ impl ProviderLedger {
         self.accounts.entry(id).or_insert(debit).is_debit
     }
 
-    pub fn fail_debit(&mut self, id: PaymentId) {
+    pub(crate) fn fail_debit(&mut self, id: PaymentId) {
         self.accounts.entry(id).or_default().pending_charges = 0;
     }
 
@@ -91,7 +91,7 @@ impl ProviderLedger {
 
     /// Refunds `1 / divisor` of the first charge's remainder, as staff would in the provider's dashboard. Returns
     /// whether there was enough left.
-    pub fn refund_outside(&mut self, id: PaymentId, divisor: i64) -> bool {
+    pub(crate) fn refund_outside(&mut self, id: PaymentId, divisor: i64) -> bool {
         let Some(charge) = self
             .first_charge(id)
             .filter(|it| it.remaining_amount() >= divisor)
@@ -108,7 +108,7 @@ impl ProviderLedger {
         true
     }
 
-    pub fn open_dispute(&mut self, id: PaymentId) {
+    pub(crate) fn open_dispute(&mut self, id: PaymentId) {
         if let Some(charge) = self.first_charge(id).filter(|it| it.remaining_amount() > 0) {
             let (state, amount) = (DisputeState::Open, charge.remaining_amount());
             charge.dispute = Some(Dispute {
@@ -120,7 +120,7 @@ impl ProviderLedger {
     }
 
     /// Gives the buyer a fifth of the disputed amount, and returns whether there was a dispute.
-    pub fn settle_dispute(&mut self, id: PaymentId) -> bool {
+    pub(crate) fn settle_dispute(&mut self, id: PaymentId) -> bool {
         let Some(dispute) = self.first_charge(id).and_then(|it| it.dispute.as_mut()) else {
             return false;
         };
@@ -128,7 +128,7 @@ impl ProviderLedger {
         true
     }
 
-    pub fn close(&mut self, id: PaymentId) {
+    pub(crate) fn close(&mut self, id: PaymentId) {
         self.accounts.entry(id).or_default().is_closed = true;
     }
 
@@ -181,7 +181,7 @@ impl ProviderLedger {
     }
 
     /// Sets a refund's final state, even if it was already reported as done.
-    pub fn end_refund(&mut self, id: PaymentId, request: &CreateRefund, state: RefundState) {
+    pub(crate) fn end_refund(&mut self, id: PaymentId, request: &CreateRefund, state: RefundState) {
         let charges = self.accounts.get_mut(&id).map(|it| &mut it.charges);
         let mut charges = charges.into_iter().flatten();
         let charge = charges.find(|charge| charge.id == request.charge);

@@ -7,7 +7,7 @@ use onsale_domain::{ChargeDisposition, Sale, Stage};
 use crate::sim::coverage::Activity;
 
 /// The state of a charge and its payment before a command.
-pub struct ChargeBefore {
+pub(crate) struct ChargeBefore {
     order: OrderId,
     reference: PaymentReference,
     stage: Option<Stage>,
@@ -17,7 +17,7 @@ pub struct ChargeBefore {
 
 impl ChargeBefore {
     /// Returns `None` unless the command records a charge or a refund.
-    pub fn capture(sale: &Sale, at_ms: u64, command: &Command<'_>) -> Option<ChargeBefore> {
+    pub(crate) fn capture(sale: &Sale, at_ms: u64, command: &Command<'_>) -> Option<ChargeBefore> {
         let (Command::RecordCharge { order, charge, .. }
         | Command::RecordRefund { order, charge, .. }) = command
         else {
@@ -43,7 +43,7 @@ impl ChargeBefore {
     }
 
     /// Compares this state with the sale after the command, and names the change, if any.
-    pub fn classify(&self, sale: &Sale) -> Option<Activity> {
+    pub(crate) fn classify(&self, sale: &Sale) -> Option<Activity> {
         let after = disposition(sale, self.order, &self.reference);
         let is_slow = sale.payment(self.order)?.was_processing();
         match (self.disposition, after?) {

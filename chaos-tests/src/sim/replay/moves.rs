@@ -33,7 +33,7 @@ struct Assignment {
 impl MoveTracker {
     /// Returns the part if it applies in the sale's original group. Parts from later groups are deferred, and parts for
     /// a fenced sale are dropped.
-    pub fn route(
+    pub(crate) fn route(
         &mut self,
         group: GroupId,
         index: u64,
@@ -70,7 +70,7 @@ impl MoveTracker {
     }
 
     /// Returns the deferred parts with their log levels, sorted by the log index that their sale reports for them.
-    pub fn into_deferred(mut self) -> Vec<(u64, Level, log::Part)> {
+    pub(crate) fn into_deferred(mut self) -> Vec<(u64, Level, log::Part)> {
         self.deferred.sort_by_key(|(index, ..)| *index);
         self.deferred
     }

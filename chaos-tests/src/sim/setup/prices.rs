@@ -10,15 +10,15 @@ use rand::{RngExt as _, SeedableRng as _};
 use crate::sim::plan::{Plan, THEATRE};
 use crate::sim::verdict::tickets;
 
-pub const ADULT: &str = "adult";
-pub const CHILD: &str = "child";
+pub(crate) const ADULT: &str = "adult";
+pub(crate) const CHILD: &str = "child";
 /// Takes 10 euros off an order, as long as its budget lasts.
-pub const COUPON: &str = "FRIENDS";
+pub(crate) const COUPON: &str = "FRIENDS";
 /// Takes 10% off a limited number of orders.
-pub const LUCKY: &str = "LUCKY";
+pub(crate) const LUCKY: &str = "LUCKY";
 
 /// The coupon's value in cents.
-pub const COUPON_OFF: i64 = 1_000;
+pub(crate) const COUPON_OFF: i64 = 1_000;
 const SEED: u64 = 0x7072_6963_6573_0000;
 
 pub fn list(plan: &Plan, sale: u64) -> Result<Arc<PriceList>, String> {

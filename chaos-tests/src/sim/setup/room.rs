@@ -21,30 +21,30 @@ use crate::sim::shop::admission::PARTY_MAX;
 use crate::sim::simulator::Simulator;
 
 /// The lane for suspected bots is the first one, if the room has it.
-pub const SLOW_LANE: u8 = 0;
+pub(crate) const SLOW_LANE: u8 = 0;
 /// The partner that sells, and its channel.
-pub const SHOP: u16 = 1;
+pub(crate) const SHOP: u16 = 1;
 /// The partner that only brings visitors, and its channel.
-pub const CLUB: u16 = 2;
+pub(crate) const CLUB: u16 = 2;
 const SEED_SALT: u64 = 0x726f_6f6d_7300_0001;
 
 /// The priority class of suspected bots.
-pub const SLOW_CLASS: u8 = 255;
+pub(crate) const SLOW_CLASS: u8 = 255;
 
 /// Returns the map change that installs the first key for signing passes.
-pub fn pass_key(seed: u64, now_ms: u64) -> Change {
+pub(crate) fn pass_key(seed: u64, now_ms: u64) -> Change {
     let mut rng = StdRng::seed_from_u64(seed ^ SEED_SALT);
     install_key(PassKey::new(rng.random(), START_MS + now_ms))
 }
 
 /// Returns the key that a rotation installs.
-pub fn second_pass_key(seed: u64, made_at_ms: u64) -> PassKey {
+pub(crate) fn second_pass_key(seed: u64, made_at_ms: u64) -> PassKey {
     let mut rng = StdRng::seed_from_u64(seed ^ SEED_SALT ^ 1);
     PassKey::new(rng.random(), START_MS + made_at_ms)
 }
 
 /// Returns the map change that installs a key.
-pub fn install_key(key: PassKey) -> Change {
+pub(crate) fn install_key(key: PassKey) -> Change {
     let PassKey {
         key_id,
         secret,
@@ -87,7 +87,7 @@ impl PartnerKeys {
 }
 
 /// Returns the map changes that make a sale trust its partners' keys.
-pub fn trust_changes(plan: &Plan, sale: u64) -> impl Iterator<Item = Change> {
+pub(crate) fn trust_changes(plan: &Plan, sale: u64) -> impl Iterator<Item = Change> {
     let PartnerKeys { own_room, enqueue } = PartnerKeys::draw(plan, sale);
     let trusts = [
         (own_room, SHOP, log::TrustPurpose::Room),
@@ -106,7 +106,7 @@ pub fn trust_changes(plan: &Plan, sale: u64) -> impl Iterator<Item = Change> {
 }
 
 /// Enables a sale's waiting room. Its lobby opens within two seconds, and admission starts during the fault phase.
-pub fn enable(sim: &mut Simulator, plan: &Arc<Plan>, sale: u64) -> Result<(), String> {
+pub(crate) fn enable(sim: &mut Simulator, plan: &Arc<Plan>, sale: u64) -> Result<(), String> {
     let mut room = draw(plan, sale);
     let now_ms = START_MS + sim.now.ms();
     room.lobby_at_ms += now_ms;

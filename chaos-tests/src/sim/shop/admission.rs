@@ -46,7 +46,7 @@ impl QueueOutcome {
     }
 }
 
-pub const PARTY_MAX: u16 = 3;
+pub(crate) const PARTY_MAX: u16 = 3;
 
 impl Shop {
     pub(super) fn admission_client(&self, node: NodeId) -> AdmissionServiceClient<Channel> {
@@ -291,7 +291,7 @@ impl Shop {
         record.is_some_and(|record| record.may_be_gone())
     }
 
-    pub fn report_violation(&self, violation: String) {
+    pub(crate) fn report_violation(&self, violation: String) {
         self.history().violations.push(violation);
     }
 
@@ -345,7 +345,7 @@ fn claims_of(pass: &str) -> Option<&str> {
 }
 
 /// Returns the size of a visitor's party.
-pub fn party_size_of(visitor: u128) -> u32 {
+pub(crate) fn party_size_of(visitor: u128) -> u32 {
     match visitor / 4 % 4 {
         2 => 2,
         3 => PARTY_MAX.into(),

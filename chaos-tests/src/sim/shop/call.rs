@@ -49,7 +49,7 @@ impl Shop {
     }
 
     /// Like `send`, but sends every attempt to the node `only`, if that is set.
-    pub async fn send_to(
+    pub(crate) async fn send_to(
         &self,
         rng: &mut StdRng,
         only: Option<NodeId>,
@@ -151,7 +151,7 @@ impl Shop {
         }
     }
 
-    pub fn random_node(&self, rng: &mut StdRng) -> NodeId {
+    pub(crate) fn random_node(&self, rng: &mut StdRng) -> NodeId {
         let nodes = self.nodes();
         nodes[rng.random_range(0..nodes.len())]
     }
@@ -231,7 +231,7 @@ impl Shop {
 
     /// Counts a call, applies the client's timeout, and drops the connection after a transport error. A timeout is a
     /// violation once the cluster has healed. `label` names the call in that report.
-    pub async fn call_with_timeout<T>(
+    pub(crate) async fn call_with_timeout<T>(
         &self,
         label: &str,
         node: NodeId,

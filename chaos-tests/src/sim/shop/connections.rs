@@ -61,12 +61,12 @@ impl Connections {
     }
 
     /// Makes the next call reconnect, because a simulated connection that lost a segment never recovers.
-    pub fn disconnect(&self, node: NodeId) {
+    pub(crate) fn disconnect(&self, node: NodeId) {
         let mut channels = self.channels.lock().unwrap_or_else(PoisonError::into_inner);
         channels.remove(&node);
     }
 
-    pub fn disconnect_all(&self) {
+    pub(crate) fn disconnect_all(&self) {
         let mut channels = self.channels.lock().unwrap_or_else(PoisonError::into_inner);
         channels.clear();
     }
@@ -87,7 +87,12 @@ impl Connections {
         self.request_as(Partner::Shop, message, timeout)
     }
 
-    pub fn request_as<T>(&self, partner: Partner, message: T, timeout: Duration) -> Request<T> {
+    pub(crate) fn request_as<T>(
+        &self,
+        partner: Partner,
+        message: T,
+        timeout: Duration,
+    ) -> Request<T> {
         let mut request = Request::new(message);
         let key = match partner {
             Partner::Shop => &self.api_keys.shop,

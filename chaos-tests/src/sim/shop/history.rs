@@ -108,7 +108,7 @@ pub struct Receipt {
 
 impl Receipt {
     /// Returns whether both receipts describe the same execution.
-    pub fn same_as(&self, other: &Receipt) -> bool {
+    pub(crate) fn same_as(&self, other: &Receipt) -> bool {
         let Receipt {
             seats,
             deadline_ms,
@@ -131,8 +131,8 @@ pub struct Run {
 }
 
 /// The two sections of an ordinary venue.
-pub const SEATED: u32 = 0;
-pub const STANDING: u32 = 1;
+pub(crate) const SEATED: u32 = 0;
+pub(crate) const STANDING: u32 = 1;
 
 /// The result of reading an order.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -188,14 +188,14 @@ pub struct History {
 }
 
 impl History {
-    pub fn record_revision(&mut self, sale: u64, revision: u64) {
+    pub(crate) fn record_revision(&mut self, sale: u64, revision: u64) {
         let highest = self.revisions.entry(sale).or_default();
         *highest = revision.max(*highest);
     }
 
     /// Marks outcomes as unknown if they arrived in the period that a forced takeover may lose. Call it after the
     /// audit.
-    pub fn accept_loss(&mut self, lost_ms: &RangeInclusive<u64>) {
+    pub(crate) fn accept_loss(&mut self, lost_ms: &RangeInclusive<u64>) {
         for call in &mut self.records {
             if !lost_ms.contains(&call.done_ms) || matches!(call.outcome, Outcome::Failed(_)) {
                 continue;
@@ -210,7 +210,7 @@ impl History {
     }
 
     /// Counts the writes and joins that were acknowledged since this simulated time.
-    pub fn acknowledged_since(&self, ms: u64) -> usize {
+    pub(crate) fn acknowledged_since(&self, ms: u64) -> usize {
         let records = self.records.iter();
         let done =
             records.filter(|call| call.done_ms >= ms && matches!(call.outcome, Outcome::Done(_)));

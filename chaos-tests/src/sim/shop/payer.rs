@@ -117,7 +117,7 @@ async fn purchase(shop: &Shop, provider: &Provider, rng: &mut StdRng, sale: u64)
 }
 
 /// Holds two tickets, pays for them and fetches them. Returns their number, and the duration of the slowest call.
-pub async fn buy_two_tickets(shop: &Shop, sale: u64) -> Result<(usize, Duration), String> {
+pub(crate) async fn buy_two_tickets(shop: &Shop, sale: u64) -> Result<(usize, Duration), String> {
     let rng = &mut StdRng::seed_from_u64(shop.inner.plan.seed ^ SEED);
     let (hold, order, started) = (shop.key(), shop.key(), Instant::now());
     let place = Intent::Place {

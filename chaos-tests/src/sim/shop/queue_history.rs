@@ -114,7 +114,7 @@ pub struct QueueHistory {
 
 /// A visitor's queue entry according to one response.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Position {
+pub(crate) struct Position {
     pub number: u32,
     pub lane: u32,
     pub place: Option<u32>,
@@ -123,7 +123,7 @@ pub struct Position {
 
 impl QueueHistory {
     /// Registers a visitor. Call it before their first join.
-    pub fn register(&mut self, sale: u64, visitor: u128, partner: Partner) {
+    pub(crate) fn register(&mut self, sale: u64, visitor: u128, partner: Partner) {
         let record = VisitorRecord {
             partner,
             has_joined: false,
@@ -136,7 +136,7 @@ impl QueueHistory {
         self.visitors.entry((sale, visitor)).or_insert(record);
     }
 
-    pub fn record_join(&mut self, sale: u64, visitor: u128, now_ms: u64) {
+    pub(crate) fn record_join(&mut self, sale: u64, visitor: u128, now_ms: u64) {
         if let Some(record) = self.visitors.get_mut(&(sale, visitor)) {
             record.has_joined = true;
             record.progress.phase = record.progress.phase.max(Phase::Lobby);
@@ -145,20 +145,20 @@ impl QueueHistory {
     }
 
     /// Notes that a visitor may leave. Call it before sending the request.
-    pub fn note_leaving(&mut self, sale: u64, visitor: u128) {
+    pub(crate) fn note_leaving(&mut self, sale: u64, visitor: u128) {
         if let Some(record) = self.visitors.get_mut(&(sale, visitor)) {
             record.has_left = true;
         }
     }
 
     /// Notes that a room may close. Call it before sending the command.
-    pub fn note_closing(&mut self, sale: u64) {
+    pub(crate) fn note_closing(&mut self, sale: u64) {
         let ended_ms = None;
         self.closures.push(Closure { sale, ended_ms });
     }
 
     /// Notes that a room's reopening was acknowledged.
-    pub fn note_reopened(&mut self, sale: u64, now_ms: u64) {
+    pub(crate) fn note_reopened(&mut self, sale: u64, now_ms: u64) {
         let closures = self.closures.iter_mut();
         for closure in closures.filter(|closure| closure.sale == sale) {
             closure.ended_ms.get_or_insert(now_ms);
@@ -166,7 +166,7 @@ impl QueueHistory {
     }
 
     /// Returns whether the room may have been closed at any time since `sent_ms`.
-    pub fn may_be_closed(&self, sale: u64, sent_ms: u64) -> bool {
+    pub(crate) fn may_be_closed(&self, sale: u64, sent_ms: u64) -> bool {
         let mut closures = self.closures.iter().filter(|closure| closure.sale == sale);
         closures.any(|closure| closure.ended_ms.is_none_or(|ended| ended >= sent_ms))
     }
@@ -180,7 +180,7 @@ impl QueueHistory {
 
     /// Records a visitor's progress. Returns a violation if it is behind `previous`, the lower bound of a linearizable
     /// read.
-    pub fn record_progress(
+    pub(crate) fn record_progress(
         &mut self,
         sale: u64,
         visitor: u128,
@@ -208,7 +208,11 @@ impl QueueHistory {
     }
 
     /// Records a room's public values. Returns a violation if they contradict earlier ones.
-    pub fn record_publication(&mut self, sale: u64, reported: Publication) -> Option<String> {
+    pub(crate) fn record_publication(
+        &mut self,
+        sale: u64,
+        reported: Publication,
+    ) -> Option<String> {
         let previous = self
             .publications
             .entry(sale)
@@ -223,12 +227,12 @@ impl QueueHistory {
         None
     }
 
-    pub fn joins_since(&self, ms: u64) -> usize {
+    pub(crate) fn joins_since(&self, ms: u64) -> usize {
         self.joins_ms.iter().filter(|it| **it >= ms).count()
     }
 
     /// Records a visitor's queue entry. Returns a violation if it contradicts an earlier response.
-    pub fn record_position(
+    pub(crate) fn record_position(
         &mut self,
         sale: u64,
         visitor: u128,

@@ -58,7 +58,7 @@ impl Shop {
     }
 
     /// Reads an order. Returns `Ok(None)` if the node answers that it does not exist.
-    pub async fn read_order(
+    pub(crate) async fn read_order(
         &self,
         node: NodeId,
         event_id: u64,
@@ -85,7 +85,11 @@ impl Shop {
     }
 
     /// Makes a linearizable read of all seats.
-    pub async fn read_seats(&self, node: NodeId, event_id: u64) -> Result<SeatsView, Status> {
+    pub(crate) async fn read_seats(
+        &self,
+        node: NodeId,
+        event_id: u64,
+    ) -> Result<SeatsView, Status> {
         let body = pb::GetSeatsRequest {
             event_id,
             linearizable: true,

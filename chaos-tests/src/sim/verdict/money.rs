@@ -17,7 +17,7 @@ use crate::sim::setup::prices::COUPON_OFF;
 use crate::sim::shop::history::History;
 
 /// The payment reference of orders for which the partner took the money itself.
-pub const PARTNER_REFERENCE: &str = "paid";
+pub(crate) const PARTNER_REFERENCE: &str = "paid";
 const CURRENCY: &str = "EUR";
 
 /// One replica's payments, paid orders and balances.
@@ -41,7 +41,7 @@ struct PaidOrder {
 
 /// The total discount that one rule has given on paid orders.
 #[derive(Clone, Debug)]
-pub struct DiscountUsage {
+pub(crate) struct DiscountUsage {
     amount: i64,
     pub orders: u32,
     limits: Limits,
@@ -54,7 +54,7 @@ impl DiscountUsage {
     }
 
     /// Returns whether nothing is left for another order.
-    pub fn is_used_up(&self) -> bool {
+    pub(crate) fn is_used_up(&self) -> bool {
         let Limits { budget, uses, .. } = &self.limits;
         budget.is_some_and(|max| self.amount + COUPON_OFF > max)
             || uses.is_some_and(|max| self.orders >= max)
@@ -62,7 +62,7 @@ impl DiscountUsage {
 }
 
 /// Recomputes each rule's total discount from the prices of the paid orders.
-pub fn discount_usage(sale: &Sale) -> BTreeMap<String, DiscountUsage> {
+pub(crate) fn discount_usage(sale: &Sale) -> BTreeMap<String, DiscountUsage> {
     let mut discounts: BTreeMap<String, DiscountUsage> = BTreeMap::new();
     for order in sale.orders().filter(is_paid) {
         let Some(priced) = sale.price_of_order(order.id) else {

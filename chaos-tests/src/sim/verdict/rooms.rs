@@ -64,7 +64,7 @@ impl RoomView {
     }
 
     /// Returns the total number of tickets that a visitor's passes allow.
-    pub fn allowance(&self, visitor: VisitorId) -> u32 {
+    pub(crate) fn allowance(&self, visitor: VisitorId) -> u32 {
         // `released_as` is set on admission. A visitor who rejoined has several entries, and so may have several
         // passes.
         let entries = self.entries.iter();
@@ -74,7 +74,7 @@ impl RoomView {
     }
 
     /// Returns whether no waiting party can be admitted.
-    pub fn is_drained(&self) -> bool {
+    pub(crate) fn is_drained(&self) -> bool {
         self.census.waiting == 0 || !self.can_admit
     }
 }

@@ -13,7 +13,7 @@ use onsale_domain::{Money, Sale, TicketNumber};
 use crate::sim::coverage::{Activity, Counts};
 
 /// The event's price list. It has no fees or discounts, so the revenue follows from the valid tickets.
-pub const PRICES: &str = r#"
+pub(crate) const PRICES: &str = r#"
 currency = "EUR"
 tax = 7
 [[type]]
@@ -24,7 +24,7 @@ id = "child"
 Any = { adult = 60, child = 30 }
 "#;
 /// The same prices in cents, by ticket type.
-pub const CENTS: [i64; 2] = [6_000, 3_000];
+pub(crate) const CENTS: [i64; 2] = [6_000, 3_000];
 
 /// The responses about all tickets whose purchase was acknowledged.
 #[derive(Debug, Default)]
@@ -71,7 +71,7 @@ impl TicketHistory {
         self.tickets.entry(ticket).or_default()
     }
 
-    pub fn note_scan(&mut self, ticket: TicketNumber, id: u64, is_admitted: bool) {
+    pub(crate) fn note_scan(&mut self, ticket: TicketNumber, id: u64, is_admitted: bool) {
         if is_admitted {
             self.entry(ticket).admitted.push(id);
         } else {

@@ -14,7 +14,7 @@ pub struct CrashOutcome {
 }
 
 #[derive(Default)]
-pub struct Inode {
+pub(crate) struct Inode {
     cached: Vec<u8>,
     durable: Vec<u8>,
     /// Sectors written since the last sync.
@@ -22,7 +22,7 @@ pub struct Inode {
 }
 
 impl Inode {
-    pub fn durable(bytes: Vec<u8>) -> Self {
+    pub(crate) fn durable(bytes: Vec<u8>) -> Self {
         Inode {
             cached: bytes.clone(),
             durable: bytes,
@@ -34,7 +34,7 @@ impl Inode {
         &self.cached
     }
 
-    pub fn is_dirty(&self) -> bool {
+    pub(crate) fn is_dirty(&self) -> bool {
         !self.dirty.is_empty()
     }
 
@@ -85,7 +85,7 @@ impl Inode {
         }
     }
 
-    pub fn make_durable(&mut self) {
+    pub(crate) fn make_durable(&mut self) {
         self.durable.resize(self.cached.len(), 0);
         for sector in std::mem::take(&mut self.dirty) {
             self.persist(sector);
@@ -93,7 +93,7 @@ impl Inode {
     }
 
     /// Models a failed sync: the pages are marked clean and stay readable, but no later sync writes them.
-    pub fn drop_dirty(&mut self) {
+    pub(crate) fn drop_dirty(&mut self) {
         self.dirty.clear();
     }
 

@@ -188,7 +188,10 @@ pub fn read(file: &Path) -> anyhow::Result<DesiredEvent> {
 }
 
 /// Reads the file, and lets `change` edit the parsed settings before they are validated.
-pub fn read_with(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Result<DesiredEvent> {
+pub(crate) fn read_with(
+    file: &Path,
+    change: impl FnOnce(&mut EventFile),
+) -> anyhow::Result<DesiredEvent> {
     let text = quote_datetimes(&files::read_text(file, BYTES_MAX)?);
     let name = file.display();
     if text.trim().is_empty() {

@@ -17,7 +17,7 @@ fn unix_ms(text: &Option<String>) -> Option<i64> {
     timestamp::parse(text.as_deref()?)
 }
 
-pub fn is_rescheduled(spec: &EventFile, current: &EventEntry) -> bool {
+pub(crate) fn is_rescheduled(spec: &EventFile, current: &EventEntry) -> bool {
     spec.starts_at.is_some() && unix_ms(&spec.starts_at) != unix_ms(&current.starts_at)
 }
 
@@ -101,7 +101,7 @@ pub fn check_entry(
 }
 
 /// Returns the file's listing if the event has a different one.
-pub fn changed_listing(
+pub(crate) fn changed_listing(
     client: &Client,
     spec: &EventFile,
     event: u64,

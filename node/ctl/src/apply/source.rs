@@ -13,7 +13,7 @@ pub struct Source {
 
 impl Source {
     /// Expects a message that starts with its key, such as `rules.hold_ttl_s`.
-    pub fn locate(&self, error: impl Into<anyhow::Error>) -> anyhow::Error {
+    pub(crate) fn locate(&self, error: impl Into<anyhow::Error>) -> anyhow::Error {
         let cause = match error.into().downcast::<Problem>() {
             Ok(problem) => problem.detail,
             Err(error) => format!("{error:#}"),

@@ -148,7 +148,7 @@ fn rule_changes(from: &Rules, to: &Rules) -> String {
 }
 
 /// Plans the creation of a new event.
-pub fn plan_creation(desired: &DesiredEvent) -> anyhow::Result<Plan> {
+pub(crate) fn plan_creation(desired: &DesiredEvent) -> anyhow::Result<Plan> {
     let DesiredEvent { spec, prices, .. } = desired;
     let rules = spec.rules.apply_to(&Rules::default());
     rules.into_domain(spec.test_mode)?;
@@ -192,7 +192,7 @@ fn enable_queue(queue: &EnableQueue) -> anyhow::Result<Step> {
 }
 
 /// Plans the update of an existing event.
-pub fn plan_update(
+pub(crate) fn plan_update(
     client: &Client,
     desired: &DesiredEvent,
     event: &EventSummary,

@@ -120,12 +120,12 @@ impl State {
         Ok(state)
     }
 
-    pub fn has_bundle(&self) -> bool {
+    pub(crate) fn has_bundle(&self) -> bool {
         self.bundle.is_some()
     }
 
     /// Installs a bundle and replays the journal on it, because the bundle may lack this gate's latest scans.
-    pub fn set_bundle(&mut self, mut bundle: Bundle) {
+    pub(crate) fn set_bundle(&mut self, mut bundle: Bundle) {
         self.lines.iter().for_each(|line| bundle.apply(line));
         self.bundle = Some(bundle);
     }
@@ -171,7 +171,7 @@ impl State {
     }
 
     /// Returns the scans of the next upload.
-    pub fn unsent(&self) -> Vec<Passed> {
+    pub(crate) fn unsent(&self) -> Vec<Passed> {
         let offline = self.lines.iter().filter(|line| line.is_offline);
         let unsent = offline.skip(self.sent).take(UPLOAD_MAX);
         unsent.map(|line| line.passed.clone()).collect()

@@ -14,7 +14,7 @@ const SUMS: &str = "before sold returned transferred owed";
 const PARTNER_SUMS: &str = "gross refunds commission net collected_by_others opening settled owed";
 
 /// Sums the events' settlements by account, party, payout and debt, and renders them as JSON and as tables.
-pub fn combine(events: &[Value], catalogue: &Catalogue) -> Output {
+pub(crate) fn combine(events: &[Value], catalogue: &Catalogue) -> Output {
     let total = |list, keys, sums| add_up(events, list, keys, sums);
     let accounts = total("accounts", "currency account name", SUMS);
     let json = json!({

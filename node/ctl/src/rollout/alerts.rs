@@ -61,7 +61,7 @@ impl Alerts {
     }
 
     /// Returns a message for each firing alert that is not ignored.
-    pub fn firing(&self) -> anyhow::Result<Vec<String>> {
+    pub(crate) fn firing(&self) -> anyhow::Result<Vec<String>> {
         let response = self.agent.get(&self.url).call();
         let response = response.and_then(|mut response| response.body_mut().read_json());
         self.evaluate(response.context("cannot read alerts from Prometheus")?)

@@ -34,7 +34,7 @@ impl FromStr for Version {
 }
 
 impl Version {
-    pub fn is_older_than(&self, other: &Version) -> bool {
+    pub(crate) fn is_older_than(&self, other: &Version) -> bool {
         self.numbers < other.numbers
     }
 }
@@ -58,7 +58,7 @@ pub struct Node {
 }
 
 #[derive(Debug, Default)]
-pub struct Health {
+pub(crate) struct Health {
     pub nodes: Vec<Node>,
     /// The version of the replicated log's format.
     pub log_level: u32,
@@ -68,7 +68,7 @@ pub struct Health {
 }
 
 impl Health {
-    pub fn from_sample(sample: &Sample) -> Health {
+    pub(crate) fn from_sample(sample: &Sample) -> Health {
         let groups = sample.groups.groups.clone();
         let mut problems = dashboard::cluster_problems(sample);
         if problems.is_empty() {
@@ -89,7 +89,7 @@ impl Health {
 
     /// Returns the node to restart now. A node that is down goes first despite other problems, so that a version that
     /// fails to start can be rolled back. The root group's leader goes last.
-    pub fn next_to_restart(
+    pub(crate) fn next_to_restart(
         &self,
         remaining: &BTreeSet<u64>,
         may_interrupt: bool,
@@ -124,7 +124,7 @@ impl Health {
     }
 
     /// Returns the node's new state, or fails if it is not yet running as a new process.
-    pub fn restarted(&self, before: &Node) -> anyhow::Result<&Node> {
+    pub(crate) fn restarted(&self, before: &Node) -> anyhow::Result<&Node> {
         let id = before.id;
         let now = self.node(id).filter(|now| now.started_s.is_some());
         let now = now.with_context(|| format!("node {id} has not come back"))?;
@@ -136,7 +136,7 @@ impl Health {
     }
 
     /// Checks that nothing is wrong and that no restarted node has started once more.
-    pub fn check_stable(&self, restarted: &[Node]) -> anyhow::Result<()> {
+    pub(crate) fn check_stable(&self, restarted: &[Node]) -> anyhow::Result<()> {
         self.check_healthy()?;
         for Node { id, started_s, .. } in restarted {
             ensure!(

@@ -80,7 +80,7 @@ pub fn recommendations(list: &RecommendationList) -> String {
     text
 }
 
-pub fn price_proposal(proposal: &PriceProposal) -> String {
+pub(crate) fn price_proposal(proposal: &PriceProposal) -> String {
     let (event_id, reason) = (proposal.event_id, &proposal.why);
     let Some(proposal_id) = &proposal.proposal_id else {
         return format!("no proposal: {reason}");
@@ -101,7 +101,7 @@ pub fn price_proposal(proposal: &PriceProposal) -> String {
     )
 }
 
-pub fn price_decision(decision: &PriceDecision) -> String {
+pub(crate) fn price_decision(decision: &PriceDecision) -> String {
     let PriceDecision {
         event_id: _,
         proposal_id,

@@ -47,7 +47,7 @@ fn all_names(places: &[Place]) -> Vec<&str> {
 }
 
 /// Names the seats of an order or a hold.
-pub fn seat_list(places: &[Place]) -> String {
+pub(crate) fn seat_list(places: &[Place]) -> String {
     match places {
         [] => String::new(),
         places => format!("\nseats: {}", names(places)),

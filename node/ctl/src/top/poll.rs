@@ -69,7 +69,7 @@ impl Poller {
     }
 
     /// Like `poll`, but first refreshes a stale catalogue, which determines the busiest events.
-    pub fn poll_with_catalogue(&mut self) -> anyhow::Result<Sample> {
+    pub(crate) fn poll_with_catalogue(&mut self) -> anyhow::Result<Sample> {
         let age = self.catalogue_at.map(|at| at.elapsed());
         if age.is_none_or(|age| age > CATALOGUE_TTL) {
             let catalogue = Catalogue::read(&self.client);

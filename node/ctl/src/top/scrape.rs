@@ -40,7 +40,7 @@ impl Scrape {
     }
 
     /// Sums the series whose labels contain `label`.
-    pub fn sum_with(&self, name: &str, label: &str) -> f64 {
+    pub(crate) fn sum_with(&self, name: &str, label: &str) -> f64 {
         let series = self
             .series(name)
             .filter(|(labels, _)| labels.contains(label));

@@ -37,7 +37,7 @@ pub fn draw(dashboard: &Dashboard) -> String {
 }
 
 /// Replaces control characters, so that an event's name cannot inject terminal escape sequences.
-pub fn sanitise(text: &str) -> String {
+pub(crate) fn sanitise(text: &str) -> String {
     onsale_units::text::safe_line(text).into_owned()
 }
 

@@ -5,11 +5,11 @@ use std::collections::HashMap;
 use crate::convention;
 use crate::model::{Area, Plan, Point, Shape, Size, Text, Zone};
 
-pub const SEAT_PITCH: f64 = 6.0;
-pub const ROW_PITCH: f64 = 9.0;
-pub const AISLE: f64 = 9.0;
+pub(crate) const SEAT_PITCH: f64 = 6.0;
+pub(crate) const ROW_PITCH: f64 = 9.0;
+pub(crate) const AISLE: f64 = 9.0;
 pub const MARGIN: f64 = 20.0;
-pub const STANDING_SIZE: Size = Size {
+pub(crate) const STANDING_SIZE: Size = Size {
     width: 110.0,
     height: 30.0,
 };
@@ -78,7 +78,7 @@ fn take_word(words: &mut [String], groups: [&str; 3]) -> Option<usize> {
 }
 
 /// Draws a stage above everything, and sets the plan's size.
-pub fn add_stage(plan: &mut Plan, label: &str) {
+pub(crate) fn add_stage(plan: &mut Plan, label: &str) {
     let (low, high) = bounds(&plan.zones);
     let size = Size {
         width: ((high.x - low.x) * 0.7).round().clamp(48.0, 240.0),
@@ -122,7 +122,7 @@ fn bounds(zones: &[Zone]) -> (Point, Point) {
     Point::bounds(points).unwrap_or_default()
 }
 
-pub fn standing_area(name: &str, places: u32, category: &str) -> Area {
+pub(crate) fn standing_area(name: &str, places: u32, category: &str) -> Area {
     rectangle(
         STANDING_SIZE,
         convention::standing_text(name, places, category),

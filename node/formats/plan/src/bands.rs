@@ -10,7 +10,7 @@ const COLOURS: [&str; 6] = [
 ];
 
 #[derive(Default)]
-pub struct PriceBands {
+pub(crate) struct PriceBands {
     pub declared: Vec<Category>,
     by_lowercase: HashMap<String, Arc<str>>,
 }

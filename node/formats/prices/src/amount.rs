@@ -58,14 +58,14 @@ pub fn percent(text: &str) -> Result<u32, String> {
 
 /// Parses an amount in a stored price list. It falls back to the older, lenient rules, so that the list keeps its
 /// meaning.
-pub fn stored_amount(text: &str, currency: &Currency) -> Result<i64, String> {
+pub(crate) fn stored_amount(text: &str, currency: &Currency) -> Result<i64, String> {
     let released =
         || released::scaled(text, currency.exponent).filter(|amount| *amount <= AMOUNT_MAX);
     amount(text, currency).or_else(|reason| released().ok_or(reason))
 }
 
 /// Reads a percentage of a stored price list.
-pub fn stored_percent(text: &str) -> Result<u32, String> {
+pub(crate) fn stored_percent(text: &str) -> Result<u32, String> {
     let released = || u32::try_from(released::scaled(text, PERCENT_DECIMALS)?).ok();
     percent(text).or_else(|reason| released().filter(|share| *share <= WHOLE_PPM).ok_or(reason))
 }

@@ -94,7 +94,7 @@ impl<'t> Reader<'t> {
     }
 
     /// Returns whether an amount is a multiple of the currency's step. If not, it warns and states the `effect`.
-    pub fn check_step(
+    pub(crate) fn check_step(
         &mut self,
         value: &Value<'_>,
         amount: i64,
@@ -124,14 +124,14 @@ impl<'t> Reader<'t> {
     }
 
     /// Appends advice to the latest error, if any was recorded since `error_count` returned `before`.
-    pub fn append_advice(&mut self, before: usize, advice: &str) {
+    pub(crate) fn append_advice(&mut self, before: usize, advice: &str) {
         if let Some((_, message)) = self.errors[before..].last_mut() {
             *message = format!("{message}. {advice}");
         }
     }
 
     /// Returns all errors in file order.
-    pub fn into_errors(mut self) -> Vec<Diagnostic> {
+    pub(crate) fn into_errors(mut self) -> Vec<Diagnostic> {
         let mut errors = std::mem::take(&mut self.errors);
         errors.sort();
         errors.dedup();
@@ -320,7 +320,7 @@ impl<'t> Reader<'t> {
     }
 
     /// Reads a free-form ID. It warns of separators, because nothing else would detect several IDs in one string.
-    pub fn single_id(&mut self, value: &Value<'_>, advice: &str) -> Option<String> {
+    pub(crate) fn single_id(&mut self, value: &Value<'_>, advice: &str) -> Option<String> {
         let text = value.get_ref().as_str().unwrap_or_default();
         if text.contains([',', ';', '|', '，', '；', '、', '،']) {
             let message = format!("this looks like several entries in one string: {advice}");

@@ -5,7 +5,11 @@ use std::collections::BTreeSet;
 use onsale_domain::price::{Audience, Kind, Rule, TICKETS_MAX, TicketType};
 
 /// Returns why a rule can never apply, and what to change.
-pub fn contradiction(rule: &Rule, audience: &Audience, types: &[TicketType]) -> Option<String> {
+pub(crate) fn contradiction(
+    rule: &Rule,
+    audience: &Audience,
+    types: &[TicketType],
+) -> Option<String> {
     let channels: BTreeSet<_> = audience.channels.iter().copied().collect();
     let members = BTreeSet::from_iter(audience.members.iter().map(|it| it.to_ascii_lowercase()));
     // An `until_ms` of 0 means that the period never ends.

@@ -208,7 +208,7 @@ fn taxes(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> (Taxes, u32) {
     (taxes, rate.unwrap_or(0))
 }
 
-pub fn one_of<T: Copy, const N: usize>(
+pub(crate) fn one_of<T: Copy, const N: usize>(
     value: Option<&Value<'_>>,
     words: [(&str, T); N],
     reader: &mut Reader<'_>,

@@ -36,7 +36,11 @@ pub struct Scope<'a> {
 impl Scope<'_> {
     /// Reads the price floor or a rule's amount. The corrected calculation discounts in whole steps, so any other
     /// amount switches the list to the calculation of release 0.2, which applies it exactly.
-    pub fn discount_amount(&self, value: &Value<'_>, reader: &mut Reader<'_>) -> Option<i64> {
+    pub(crate) fn discount_amount(
+        &self,
+        value: &Value<'_>,
+        reader: &mut Reader<'_>,
+    ) -> Option<i64> {
         let amount = reader.amount(value, self.currency)?;
         let effect = "The whole list therefore calculates as onsale 0.2 did: for example, a bundle applies once in \
                       an order, and free tickets pay fees. To avoid this, round the amount or lower `step`";
@@ -47,7 +51,7 @@ impl Scope<'_> {
     }
 
     /// Finds the ticket type that a name refers to, in any spelling.
-    pub fn find_type(&self, id: &str) -> Option<u16> {
+    pub(crate) fn find_type(&self, id: &str) -> Option<u16> {
         type_index(id, self.types).or_else(|| u16::try_from(self.type_names.find(id)?).ok())
     }
 }
@@ -252,7 +256,7 @@ pub fn type_index(id: &str, types: &[TicketType]) -> Option<u16> {
     u16::try_from(at).ok()
 }
 
-pub fn unknown_type(id: &str, types: &[TicketType]) -> String {
+pub(crate) fn unknown_type(id: &str, types: &[TicketType]) -> String {
     let expected = Vec::from_iter(types.iter().map(|it| it.id.as_str())).join(", ");
     format!("unknown ticket type {id:?}, expected one of: {expected}")
 }

@@ -152,7 +152,7 @@ impl Slot {
         zone.local(unix_ms).is_some_and(|local| self.covers(local))
     }
 
-    pub fn contains_local(&self, local: DateTime) -> bool {
+    pub(crate) fn contains_local(&self, local: DateTime) -> bool {
         self.covers(weekday_and_minute(local))
     }
 

@@ -104,7 +104,7 @@ impl Mapping {
         meaning.map(String::as_str)
     }
 
-    pub fn set_meaning(&mut self, column: u32, value: &str, meaning: &str) {
+    pub(crate) fn set_meaning(&mut self, column: u32, value: &str, meaning: &str) {
         let values = self.values.entry(column).or_default();
         values.insert(value_key(value), meaning.into());
     }

@@ -81,7 +81,7 @@ impl Workbook {
         }
     }
 
-    pub fn add_format(&mut self, id: u32, code: &str) {
+    pub(crate) fn add_format(&mut self, id: u32, code: &str) {
         if code == "@" || code.eq_ignore_ascii_case("general") {
             self.formats.insert(id, Format::Digits(0));
         } else if code.len() <= PADDING_MAX && code.bytes().all(|it| it == b'0') {
@@ -94,14 +94,14 @@ impl Workbook {
     }
 
     /// Adds a style with this number format. Cells refer to styles by position.
-    pub fn add_style(&mut self, format: u32) -> io::Result<()> {
+    pub(crate) fn add_style(&mut self, format: u32) -> io::Result<()> {
         let format = self.formats.get(&format).cloned();
         self.styles.push(format.unwrap_or(Format::Other));
         check_cell_count(self.styles.len())
     }
 
     /// Starts the sheet to which the following cells belong.
-    pub fn add_sheet(&mut self, name: String) -> io::Result<()> {
+    pub(crate) fn add_sheet(&mut self, name: String) -> io::Result<()> {
         if self.sheets.len() == SHEETS_MAX {
             return Err(too_large(&format!("{SHEETS_MAX} sheets")));
         }
@@ -115,7 +115,7 @@ impl Workbook {
         Ok(())
     }
 
-    pub fn add_cell(&mut self, row: u32, column: u32, value: Value) -> io::Result<()> {
+    pub(crate) fn add_cell(&mut self, row: u32, column: u32, value: Value) -> io::Result<()> {
         let (text, is_exact, is_date) = match value {
             Value::Exact(text) => (text, true, false),
             Value::Date(text) => (text, false, true),

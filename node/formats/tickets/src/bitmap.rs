@@ -32,7 +32,7 @@ pub struct Bitmap {
 
 impl Bitmap {
     /// Returns `None` if the code is too long.
-    pub fn of_code(code: &str) -> Option<Bitmap> {
+    pub(crate) fn of_code(code: &str) -> Option<Bitmap> {
         static RECENT: Cache<String, Option<Bitmap>> = LazyLock::new(Mutex::default);
         cached(&RECENT, CACHED_MAX, code.to_owned(), || Bitmap::draw(code))
     }

@@ -52,11 +52,6 @@ impl TicketId {
         }
     }
 
-    /// Returns whether a text is this ticket's first number, with all of its letters or with none.
-    pub fn matches_display_number(&self, event_id: u64, text: &str) -> bool {
-        self.is_current_number(event_id, text, 0).is_some()
-    }
-
     /// Returns whether a text is this ticket's current number or an earlier one, or `None` if it is neither.
     fn is_current_number(&self, event_id: u64, text: &str, generation: u16) -> Option<bool> {
         let (number, typed) = split(text).filter(|(number, _)| *number == self.number)?;
@@ -204,18 +199,19 @@ mod tests {
     #[test]
     fn number_of_another_event_or_order_or_with_a_wrong_digit_is_refused() {
         let id: TicketId = "1042-3-4-9f3a21".parse().unwrap();
-        assert!(
-            id.matches_display_number(7, "1042 3 zlrdd") && id.matches_display_number(7, "1042-3")
-        );
-        assert!(
-            !TicketId {
+        let matches =
+            |id: TicketId, event_id, text| id.is_current_number(event_id, text, 0).is_some();
+        assert!(matches(id, 7, "1042 3 zlrdd") && matches(id, 7, "1042-3"));
+        assert!(!matches(
+            TicketId {
                 fingerprint: 1,
                 ..id
-            }
-            .matches_display_number(7, "1042-3-ZLRDD")
-        );
+            },
+            7,
+            "1042-3-ZLRDD"
+        ));
         for event_id in 8..400 {
-            assert!(!id.matches_display_number(event_id, "1042-3-ZLRDD"));
+            assert!(!matches(id, event_id, "1042-3-ZLRDD"));
         }
         let mistyped = TicketId::parse_display_number(7, "1024-3-ZLRDD");
         assert_eq!(mistyped, Err(CodeError::WrongNumber));

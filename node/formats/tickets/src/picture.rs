@@ -65,7 +65,7 @@ impl Picture {
 pub(crate) struct Orientation(u32);
 
 impl Orientation {
-    pub const UPRIGHT: Orientation = Orientation(1);
+    pub(crate) const UPRIGHT: Orientation = Orientation(1);
 
     /// Reads it from a JPEG or PNG file. Most browsers ignore that of a WebP file.
     pub fn of(file: &[u8]) -> Orientation {

@@ -32,7 +32,7 @@ pub enum VerifyError {
 }
 
 /// The tolerance for a message's age and its sender's clock skew.
-pub const AGE_MAX_S: u64 = 300;
+pub(crate) const AGE_MAX_S: u64 = 300;
 
 fn check_age(at: &str, now_s: u64) -> Result<(), VerifyError> {
     let at_s: u64 = at.parse().map_err(|_| VerifyError::Unreadable)?;

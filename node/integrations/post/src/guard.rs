@@ -71,7 +71,7 @@ impl Guard {
     }
 
     /// Returns whether the host itself is on the allowlist, without resolving it.
-    pub fn is_allowlisted(&self) -> bool {
+    pub(crate) fn is_allowlisted(&self) -> bool {
         let host = self.host.to_str();
         match host.parse() {
             Ok(address) => self.allowlist.covers(address),

@@ -81,7 +81,7 @@ impl From<Response<Body>> for Reply {
 
 impl Reply {
     /// Returns whether the status is an error in this message alone, so that others can still be sent.
-    pub fn is_message_error(&self) -> bool {
+    pub(crate) fn is_message_error(&self) -> bool {
         // These concern the credentials, the URL or the server's load, so any other message would fail too.
         let affects_all = matches!(
             self.status.as_u16(),

@@ -3,7 +3,7 @@
 use ring::digest::{SHA256, digest};
 
 /// Replaces line breaks and other control characters with spaces, and removes bidirectional controls.
-pub fn single_line(text: &str) -> String {
+pub(crate) fn single_line(text: &str) -> String {
     onsale_units::text::safe_line(text).into_owned()
 }
 
@@ -13,7 +13,7 @@ pub fn excerpt(text: &str) -> String {
 }
 
 /// Checks that the text has 1 to `length_max` of `a-z 0-9 - _`.
-pub fn is_name(text: &str, length_max: usize) -> bool {
+pub(crate) fn is_name(text: &str, length_max: usize) -> bool {
     (1..=length_max).contains(&text.len())
         && text
             .bytes()

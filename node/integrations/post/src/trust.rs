@@ -7,7 +7,7 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 
 /// Reads the CA certificates in a PEM file, or the system's if `file` is empty.
-pub fn ca_certs(file: &str) -> Result<Vec<CertificateDer<'static>>, String> {
+pub(crate) fn ca_certs(file: &str) -> Result<Vec<CertificateDer<'static>>, String> {
     if file.is_empty() {
         return Ok(rustls_native_certs::load_native_certs().certs);
     }
@@ -24,6 +24,6 @@ pub fn ca_certs(file: &str) -> Result<Vec<CertificateDer<'static>>, String> {
 }
 
 #[allow(deprecated, reason = "the alternative to ring needs cmake")]
-pub fn crypto_provider() -> Arc<rustls::crypto::CryptoProvider> {
+pub(crate) fn crypto_provider() -> Arc<rustls::crypto::CryptoProvider> {
     Arc::new(rustls::crypto::ring::default_provider())
 }

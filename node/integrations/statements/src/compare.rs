@@ -139,7 +139,7 @@ pub fn compare<'a>(
 }
 
 /// Returns whether a row only sets money aside during a dispute, or releases it.
-pub fn is_dispute_hold(row: &Row) -> bool {
+pub(crate) fn is_dispute_hold(row: &Row) -> bool {
     row.is_pending && matches!(row.kind, RowKind::Dispute | RowKind::DisputeWon)
 }
 

@@ -14,7 +14,7 @@ pub struct Days {
 }
 
 impl Days {
-    pub fn add_period(&mut self, from_ms: u64, until_ms: u64) {
+    pub(crate) fn add_period(&mut self, from_ms: u64, until_ms: u64) {
         self.periods.insert((from_ms, until_ms));
     }
 

@@ -197,13 +197,13 @@ impl<'a> Context<'a> {
     }
 
     /// Returns the encoding that a mapping names for the file that begins with `head`.
-    pub fn named_encoding(&self, head: &[u8]) -> Option<&'static Encoding> {
+    pub(crate) fn named_encoding(&self, head: &[u8]) -> Option<&'static Encoding> {
         self.mappings
             .encoding(|encoding| bank::layout(&encoding.decode(head).0))
     }
 
     /// Starts the next member of an archive. The bookings that earlier members had are skipped.
-    pub fn begin_member(&mut self) {
+    pub(crate) fn begin_member(&mut self) {
         let finished = self.in_member.replace(Vec::new());
         self.in_earlier_members.extend(finished.unwrap_or_default());
         self.has_broken_rows = false;

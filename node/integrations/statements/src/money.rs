@@ -5,7 +5,7 @@ pub fn decimals(currency: &str) -> usize {
     onsale_units::currency::exponent(currency).unwrap_or(2) as usize
 }
 
-pub fn parse_currency(text: &str) -> Result<String, String> {
+pub(crate) fn parse_currency(text: &str) -> Result<String, String> {
     if text.len() == 3 && text.bytes().all(|byte| byte.is_ascii_alphabetic()) {
         Ok(text.to_ascii_uppercase())
     } else {
@@ -106,7 +106,7 @@ pub fn parse(text: &str, decimals: usize) -> Result<i64, String> {
 }
 
 /// Returns the decimal mark of a column, if some of its numbers show it and none contradicts them.
-pub fn decimal_mark(numbers: &[&str]) -> Option<char> {
+pub(crate) fn decimal_mark(numbers: &[&str]) -> Option<char> {
     let mut marks = numbers.iter().filter_map(|text| {
         let digits = text.trim_matches(|it: char| !it.is_ascii_digit());
         let (whole, fraction) = digits.rsplit_once(['.', ','])?;
@@ -118,7 +118,7 @@ pub fn decimal_mark(numbers: &[&str]) -> Option<char> {
 }
 
 /// Parses an amount whose decimal mark is known, so that `1.000` is not ambiguous.
-pub fn parse_with_mark(text: &str, mark: char, decimals: usize) -> Option<i64> {
+pub(crate) fn parse_with_mark(text: &str, mark: char, decimals: usize) -> Option<i64> {
     let (whole, fraction) = text.split_once(mark).unwrap_or((text, ""));
     let is_number =
         text.contains(char::is_numeric) && fraction.bytes().all(|it| it.is_ascii_digit());
@@ -134,7 +134,7 @@ pub fn parse_with_mark(text: &str, mark: char, decimals: usize) -> Option<i64> {
 }
 
 /// Reads an XML Schema decimal that is not negative.
-pub fn parse_xml(text: &str, decimals: usize) -> Result<i64, String> {
+pub(crate) fn parse_xml(text: &str, decimals: usize) -> Result<i64, String> {
     let digits = text.strip_prefix('+').unwrap_or(text);
     let is_decimal = digits.bytes().all(|it| it.is_ascii_digit() || it == b'.');
     // A decimal comma is not valid XML, but has only one meaning if `parse` accepts it.
@@ -164,7 +164,7 @@ pub fn format_amount(amount: i64, currency: &str) -> String {
 }
 
 /// Prints a result of [`parse`].
-pub fn format_decimal(value: i128, decimals: usize) -> String {
+pub(crate) fn format_decimal(value: i128, decimals: usize) -> String {
     if decimals == 0 {
         return value.to_string();
     }

@@ -7,16 +7,16 @@ use std::path::Path;
 
 use serde::{Serialize, de::DeserializeOwned};
 
-pub const PARTITIONS: usize = 512;
+pub(crate) const PARTITIONS: usize = 512;
 const CHUNK_BYTES: usize = 8192;
 
 /// Returns the partition of a key.
-pub fn partition_of(key: &str) -> usize {
+pub(crate) fn partition_of(key: &str) -> usize {
     (xxhash_rust::xxh3::xxh3_64(key.as_bytes()) % PARTITIONS as u64) as usize
 }
 
 /// Partitions that share one temporary file. The file has no name, so a crash leaves nothing behind.
-pub struct Spill<T> {
+pub(crate) struct Spill<T> {
     file: File,
     parts: Vec<Part>,
     buffer: Vec<u8>,

@@ -37,7 +37,7 @@ impl<'a> Table<'a> {
         }
     }
 
-    pub fn next_record(&mut self) -> io::Result<Option<Record>> {
+    pub(crate) fn next_record(&mut self) -> io::Result<Option<Record>> {
         self.look_ahead(1)?;
         let Some(mut text) = self.ahead.pop_front() else {
             return Ok(None);
@@ -177,7 +177,7 @@ fn backtick_values<'a>(pieces: impl Iterator<Item = &'a str>) -> Vec<String> {
 }
 
 /// Returns the name of a column in the form in which names are compared.
-pub fn normalize_column(name: &str) -> String {
+pub(crate) fn normalize_column(name: &str) -> String {
     Vec::from_iter(name.trim_start_matches('`').split_whitespace())
         .join("_")
         .to_lowercase()
@@ -187,13 +187,13 @@ pub fn normalize_column(name: &str) -> String {
 }
 
 /// Returns whether a spreadsheet has turned a long number into scientific notation, such as `4.2E+27`.
-pub fn is_rounded(number: &str) -> bool {
+pub(crate) fn is_rounded(number: &str) -> bool {
     number.contains("E+") && number.replace(',', ".").parse::<f64>().is_ok()
 }
 
 /// The cells of a record under their header.
 #[derive(Clone, Copy)]
-pub struct Cells<'a> {
+pub(crate) struct Cells<'a> {
     pub header: &'a [String],
     pub values: &'a [String],
 }
@@ -216,7 +216,7 @@ impl<'a> Cells<'a> {
             .map_err(|cause| format!("column {names}: {cause}"))
     }
 
-    pub fn number_or_zero(self, names: &str, unit: money::Unit<'_>) -> Result<i64, String> {
+    pub(crate) fn number_or_zero(self, names: &str, unit: money::Unit<'_>) -> Result<i64, String> {
         if self.get(names).is_empty() {
             Ok(0)
         } else {
@@ -242,7 +242,7 @@ impl<'a> Cells<'a> {
     }
 
     /// Returns an identifier that the row can do without, or an empty text if a spreadsheet has rounded it.
-    pub fn optional_id(self, names: &str) -> Result<String, String> {
+    pub(crate) fn optional_id(self, names: &str) -> Result<String, String> {
         if is_rounded(self.get(names)) {
             Ok(String::new())
         } else {
@@ -251,7 +251,7 @@ impl<'a> Cells<'a> {
     }
 
     /// Returns whether a person has added the row as a total, a comment or a separator line.
-    pub fn is_remark(self) -> bool {
+    pub(crate) fn is_remark(self) -> bool {
         let mut cells = self
             .values
             .iter()
@@ -263,7 +263,7 @@ impl<'a> Cells<'a> {
     }
 
     /// Checks that no cell has slipped into another column.
-    pub fn check_width(self) -> Result<(), String> {
+    pub(crate) fn check_width(self) -> Result<(), String> {
         let (found, expected) = (self.values.len(), self.header.len());
         if found < expected || self.values[expected..].iter().any(|cell| !cell.is_empty()) {
             return Err(format!(

@@ -5,7 +5,7 @@ use jiff::fmt::temporal::Pieces;
 use jiff::tz::{Offset, TimeZone};
 
 pub const DAY_MS: u64 = 86_400_000;
-pub static BEIJING: TimeZone = TimeZone::fixed(Offset::constant(8));
+pub(crate) static BEIJING: TimeZone = TimeZone::fixed(Offset::constant(8));
 
 const MONTHS: [&str; 12] = [
     "january",
@@ -148,7 +148,7 @@ fn to_iso(text: &str, order: DateOrder) -> Option<String> {
 }
 
 /// Returns the number of the local day since 1970.
-pub fn local_day(at_ms: u64, offset_s: i32) -> u64 {
+pub(crate) fn local_day(at_ms: u64, offset_s: i32) -> u64 {
     at_ms.saturating_add_signed(i64::from(offset_s) * 1000) / DAY_MS
 }
 

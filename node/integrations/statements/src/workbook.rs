@@ -8,7 +8,7 @@ use onsale_sheets::{Cell, Sheet};
 const TEXT_BYTES_MAX: usize = 64 << 20;
 const ROWS_MAX: u32 = 1 << 20;
 
-pub fn to_csv(sheet: &Sheet) -> io::Result<String> {
+pub(crate) fn to_csv(sheet: &Sheet) -> io::Result<String> {
     let width = sheet.cells.iter().map(|it| it.column).max().unwrap_or(0);
     let (mut text, mut line) = (String::new(), 1);
     for row in sheet.cells.chunk_by(|cell, next| cell.row == next.row) {

@@ -19,7 +19,7 @@ const DAY_S: u64 = 86_400;
 const BACKDATE_S: u64 = 3_600;
 const AUTHORITY_DAYS: u64 = 3_650;
 /// The lifetime of a certificate: a month less than the maximum that browsers accept.
-pub const VALIDITY_DAYS: u64 = 365;
+pub(crate) const VALIDITY_DAYS: u64 = 365;
 
 /// A certificate and its private key, both in PEM.
 #[derive(Clone, PartialEq, Eq)]

@@ -23,13 +23,13 @@ use crate::verifier::ClientVerifier;
 /// The CA certificate for nodes. During a rotation, the file holds both the old and the new one.
 pub const NODE_CA_FILE: &str = "nodes.pem";
 /// The CA certificate for API callers. Without it, callers can authenticate only with API keys.
-pub const CALLER_CA_FILE: &str = "callers.pem";
+pub(crate) const CALLER_CA_FILE: &str = "callers.pem";
 /// The certificate that this node presents to other nodes.
-pub const PEER_CERTIFICATE: &str = "peer.pem";
-pub const PEER_KEY: &str = "peer.key";
+pub(crate) const PEER_CERTIFICATE: &str = "peer.pem";
+pub(crate) const PEER_KEY: &str = "peer.key";
 /// The certificate that this node presents to partners and browsers.
-pub const SERVER_CERTIFICATE: &str = "server.pem";
-pub const SERVER_KEY: &str = "server.key";
+pub(crate) const SERVER_CERTIFICATE: &str = "server.pem";
+pub(crate) const SERVER_KEY: &str = "server.key";
 
 /// A node's TLS settings.
 #[derive(Clone, Debug, PartialEq, Eq)]

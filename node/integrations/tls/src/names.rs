@@ -6,7 +6,7 @@ use rustls::pki_types::CertificateDer;
 use webpki::EndEntityCert;
 
 /// The DNS name that all nodes share, because TLS needs a server name to verify.
-pub const PEER_DNS_NAME: &str = "peer.onsale";
+pub(crate) const PEER_DNS_NAME: &str = "peer.onsale";
 
 const SCHEME: &str = "onsale://";
 

@@ -27,7 +27,7 @@ const HEARTBEAT_INTERVAL: Duration = Duration::from_secs(5);
 const STATEMENT_TIMEOUT: Duration = Duration::from_secs(60);
 const LINES_PER_PAGE: usize = 5_000;
 
-pub struct Accounts(pub Partners);
+pub(crate) struct Accounts(pub Partners);
 
 pub(crate) fn account_error(error: AccountError) -> Status {
     match error {

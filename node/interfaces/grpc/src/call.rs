@@ -25,7 +25,7 @@ impl Call {
     }
 
     /// Takes the check that a purchase's contact asks for.
-    pub fn checking(self, contact: Option<&pb::Contact>, provider: &str) -> Call {
+    pub(crate) fn checking(self, contact: Option<&pb::Contact>, provider: &str) -> Call {
         let buyer_check = contact.and_then(|contact| match contact.buyer_check() {
             pb::BuyerCheck::Unspecified => None,
             pb::BuyerCheck::Unverified => Some(BuyerCheck::Unverified),
@@ -39,7 +39,7 @@ impl Call {
         }
     }
 
-    pub fn new_request<T>(&self, message: T) -> Request<T> {
+    pub(crate) fn new_request<T>(&self, message: T) -> Request<T> {
         Request::from_parts(self.metadata.clone(), self.extensions.clone(), message)
     }
 }

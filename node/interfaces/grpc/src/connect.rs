@@ -44,7 +44,7 @@ pub struct Connect {
 }
 
 /// Returns whether an HTTP/2 request is gRPC. Released nodes served calls without a content type as such.
-pub fn is_grpc(request: &Request<Incoming>) -> bool {
+pub(crate) fn is_grpc(request: &Request<Incoming>) -> bool {
     match request.headers().get(CONTENT_TYPE) {
         Some(media) => media.as_bytes().starts_with(b"application/grpc"),
         None => request.method() == hyper::Method::POST,

@@ -32,12 +32,12 @@ pub fn timeout(metadata: &MetadataMap) -> Result<Option<Duration>, Status> {
 }
 
 /// Returns the caller's timeout before the message is read. A malformed value is refused later.
-pub fn header_timeout(headers: &hyper::HeaderMap) -> Option<Duration> {
+pub(crate) fn header_timeout(headers: &hyper::HeaderMap) -> Option<Duration> {
     parse(headers.get(&TIMEOUT)?.to_str().ok()?)
 }
 
 /// Returns the deadline of a unary call, or fails if it has already passed.
-pub fn for_call(metadata: &MetadataMap, limit: Duration) -> Result<Instant, Status> {
+pub(crate) fn for_call(metadata: &MetadataMap, limit: Duration) -> Result<Instant, Status> {
     let timeout = match timeout(metadata)? {
         Some(timeout) => subtract_margin(timeout).min(limit),
         None => limit,
@@ -49,7 +49,7 @@ pub fn for_call(metadata: &MetadataMap, limit: Duration) -> Result<Instant, Stat
 }
 
 /// Returns the deadline for the calls of a stream that starts now, if it has a timeout.
-pub fn for_stream(timeout: Option<Duration>) -> Option<Instant> {
+pub(crate) fn for_stream(timeout: Option<Duration>) -> Option<Instant> {
     Instant::now().checked_add(subtract_margin(timeout?))
 }
 

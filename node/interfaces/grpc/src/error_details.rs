@@ -14,7 +14,7 @@ use tower::{Layer, Service};
 use crate::status;
 
 #[derive(Clone, Copy)]
-pub struct ErrorDetailsLayer {
+pub(crate) struct ErrorDetailsLayer {
     /// The maximum size of a message.
     pub bytes_max: usize,
 }

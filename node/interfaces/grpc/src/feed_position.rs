@@ -65,7 +65,7 @@ impl Position {
     }
 
     /// Returns whether this replica has passed the position. If not, it is behind or history was rewound.
-    pub fn is_known_to(self, sale: &Sale) -> bool {
+    pub(crate) fn is_known_to(self, sale: &Sale) -> bool {
         let is_same_history = match self.history_hash {
             Some(hash) => hash == self.hash_before(self.cursor, sale),
             // An old position has no hash, so it is trusted only if there has never been a takeover.

@@ -21,7 +21,10 @@ use crate::policy::{Policy, Scope};
 use crate::status;
 
 /// Identifies a caller by key or token, or else by the certificate of the connection.
-pub fn identify<B>(auth: &Authenticator, request: &http::Request<B>) -> Result<Caller, Refused> {
+pub(crate) fn identify<B>(
+    auth: &Authenticator,
+    request: &http::Request<B>,
+) -> Result<Caller, Refused> {
     let header = request.headers().get(http::header::AUTHORIZATION);
     match (header, request.extensions().get()) {
         (None, Some(ClientIdentity::Key(key_id))) => auth.certified_partner(key_id),
@@ -64,7 +67,7 @@ fn admit<B>(
 }
 
 #[derive(Clone)]
-pub struct Guard {
+pub(crate) struct Guard {
     pub auth: Authenticator,
     pub shedder: Arc<Shedder>,
     pub router: Arc<dyn Router>,

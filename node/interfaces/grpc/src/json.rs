@@ -16,7 +16,7 @@ use uuid::fmt::Hyphenated;
 use crate::status;
 
 /// The descriptors of all that the partner port sends and receives, except for reflection itself.
-pub const DESCRIPTOR_SETS: [&[u8]; 3] = [
+pub(crate) const DESCRIPTOR_SETS: [&[u8]; 3] = [
     onsale_proto::DESCRIPTORS,
     tonic_health::pb::FILE_DESCRIPTOR_SET,
     tonic_types::pb::FILE_DESCRIPTOR_SET,
@@ -47,7 +47,7 @@ fn pool() -> &'static DescriptorPool {
 }
 
 /// Returns the descriptors. The first call reads them on a thread that may block.
-pub async fn descriptors() -> &'static DescriptorPool {
+pub(crate) async fn descriptors() -> &'static DescriptorPool {
     if POOL.get().is_none() {
         let _ = tokio::task::spawn_blocking(pool).await;
     }
@@ -92,7 +92,11 @@ pub fn to_value(full_name: &str, bytes: &[u8]) -> Result<Value, Status> {
     to_styled_value(full_name, bytes, Style::Plain)
 }
 
-pub fn to_styled_value(full_name: &str, bytes: &[u8], style: Style) -> Result<Value, Status> {
+pub(crate) fn to_styled_value(
+    full_name: &str,
+    bytes: &[u8],
+    style: Style,
+) -> Result<Value, Status> {
     let message = pool().get_message_by_name(full_name);
     let message = message.ok_or_else(|| unprintable("its type is unknown"))?;
     let mut value = decode(&message, bytes)?

@@ -35,7 +35,7 @@ impl CallMeter {
         }
     }
 
-    pub fn set_code(&mut self, code: Code) {
+    pub(crate) fn set_code(&mut self, code: Code) {
         self.code = Some(code);
     }
 }

@@ -74,16 +74,16 @@ pub struct Method(usize);
 impl Method {
     pub const PLACE_HOLD: Method = Method(partner_method::PLACE_HOLD);
     pub const CONFIRM_HOLD: Method = Method(partner_method::CONFIRM_HOLD);
-    pub const WATCH_SEATS: Method = Method(partner_method::WATCH_SEATS);
-    pub const WATCH_ORDERS: Method = Method(partner_method::WATCH_ORDERS);
+    pub(crate) const WATCH_SEATS: Method = Method(partner_method::WATCH_SEATS);
+    pub(crate) const WATCH_ORDERS: Method = Method(partner_method::WATCH_ORDERS);
     pub(crate) const WATCH_FEED: Method = Method(partner_method::WATCH_FEED);
-    pub const SESSION: Method = Method(partner_method::SESSION);
+    pub(crate) const SESSION: Method = Method(partner_method::SESSION);
     pub(crate) const MULTIPLEX: Method = Method(partner_method::MULTIPLEX);
-    pub const WATCH_PLACE: Method = Method(partner_method::WATCH_PLACE);
+    pub(crate) const WATCH_PLACE: Method = Method(partner_method::WATCH_PLACE);
     const HEALTH: Method = Method(PARTNER_METHODS.len());
     pub(crate) const OTHER: Method = Method(METHOD_COUNT - 1);
 
-    pub fn from_path(path: &str) -> Method {
+    pub(crate) fn from_path(path: &str) -> Method {
         match PARTNER_METHODS.iter().position(|it| it.path == path) {
             Some(index) => Method(index),
             None if path == HEALTH_PATH => Method::HEALTH,
@@ -97,7 +97,7 @@ impl Method {
     }
 
     /// Returns whether the method belongs to a partner service.
-    pub fn is_partner_rpc(self) -> bool {
+    pub(crate) fn is_partner_rpc(self) -> bool {
         self.0 < PARTNER_METHODS.len()
     }
 
@@ -140,7 +140,7 @@ impl Method {
 
 /// The encoding of calls in a session: packed bytes, or nested protobuf messages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum CallEncoding {
+pub(crate) enum CallEncoding {
     Packed,
     Nested,
 }
@@ -227,15 +227,15 @@ impl RpcMetrics {
         })
     }
 
-    pub fn observe_connect(&self) {
+    pub(crate) fn observe_connect(&self) {
         self.connections.inc();
     }
 
-    pub fn observe_disconnect(&self) {
+    pub(crate) fn observe_disconnect(&self) {
         self.connections.dec();
     }
 
-    pub fn observe_begin(&self, method: Method) {
+    pub(crate) fn observe_begin(&self, method: Method) {
         self.in_flight(method).inc();
     }
 
@@ -243,14 +243,14 @@ impl RpcMetrics {
         self.in_flight[method.0].get_or_init(|| self.gauges.with_label_values(&[method.label()]))
     }
 
-    pub fn observe_answer(&self, method: Method, elapsed: Duration) {
+    pub(crate) fn observe_answer(&self, method: Method, elapsed: Duration) {
         self.seconds[method.0]
             .get_or_init(|| self.durations.with_label_values(&[method.label()]))
             .observe(elapsed.as_secs_f64());
     }
 
     /// `code` is `None` if the call continues as a stream, which is counted when it ends.
-    pub fn observe_end(&self, method: Method, code: Option<Code>) {
+    pub(crate) fn observe_end(&self, method: Method, code: Option<Code>) {
         self.in_flight(method).dec();
         let Some(code) = code else { return };
         let code = code as usize;
@@ -262,11 +262,11 @@ impl RpcMetrics {
             .inc();
     }
 
-    pub fn observe_session_message(&self) {
+    pub(crate) fn observe_session_message(&self) {
         self.session_messages.inc();
     }
 
-    pub fn observe_session_calls(&self, form: CallEncoding, calls: usize) {
+    pub(crate) fn observe_session_calls(&self, form: CallEncoding, calls: usize) {
         let counter = match form {
             CallEncoding::Packed => &self.packed_calls,
             CallEncoding::Nested => &self.nested_calls,
@@ -274,7 +274,7 @@ impl RpcMetrics {
         counter.inc_by(calls as u64);
     }
 
-    pub fn observe_session_refusals(&self, calls: u32) {
+    pub(crate) fn observe_session_refusals(&self, calls: u32) {
         self.refused_calls.inc_by(calls.into());
     }
 }

@@ -43,7 +43,7 @@ const OUTSTANDING_BYTES_MAX: usize = 8 << 20;
 type Reply = Result<MultiplexResponse, Status>;
 
 #[derive(Clone)]
-pub struct Multiplex {
+pub(crate) struct Multiplex {
     pub partners: Partners,
     /// The other services behind their layers. They must always be ready.
     pub services: BoxCloneSyncService<hyper::Request<Body>, hyper::Response<Body>, Infallible>,

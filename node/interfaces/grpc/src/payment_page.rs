@@ -125,7 +125,7 @@ impl Page {
     }
 
     /// Fails if an operator has suspended the provider by opening its circuit breaker.
-    pub fn check_available(&self) -> Result<(), Status> {
+    pub(crate) fn check_available(&self) -> Result<(), Status> {
         if let Some(provider) = &self.provider
             && provider.is_manually_disabled()
         {
@@ -135,7 +135,7 @@ impl Page {
     }
 
     /// Adds the page's URL to a pending payment.
-    pub fn add_url(&self, mut payment: Payment) -> Payment {
+    pub(crate) fn add_url(&self, mut payment: Payment) -> Payment {
         let order_id = payment.order_id.as_ref();
         let order = order_id.try_into().map(u128::from_be_bytes);
         let (PaymentState::Awaiting, Ok(order), Some(provider)) =

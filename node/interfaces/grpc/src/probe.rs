@@ -20,7 +20,7 @@ use tonic::{Request, Status};
 use crate::{CallCategory, Port, deadline, reads, status};
 
 /// The rate limit for each partner. Probes do not count against its other limits.
-pub const CALLS_PER_S: u32 = 100;
+pub(crate) const CALLS_PER_S: u32 = 100;
 /// The metadata that names the groups which a peer is expected to lead.
 pub const GROUP: &str = "x-onsale-group";
 /// How many of the newest events are searched for a group's latest one, against which the idempotency key is checked.
@@ -65,7 +65,7 @@ pub async fn run(
     reads::await_peer(probe.deadline, probe.check_local(named_groups(request))).await
 }
 
-pub fn named_groups<T>(request: &Request<T>) -> Vec<GroupId> {
+pub(crate) fn named_groups<T>(request: &Request<T>) -> Vec<GroupId> {
     let groups = request.metadata().get_all(GROUP).iter();
     groups
         .filter_map(|group| group.to_str().ok()?.parse().ok())
@@ -132,6 +132,6 @@ impl Probe<'_> {
     }
 }
 
-pub fn no_leader() -> Status {
+pub(crate) fn no_leader() -> Status {
     status::failed(FailureReason::NoLeader, 0)
 }

@@ -25,7 +25,7 @@ pub enum Consistency {
     Linearizable,
 }
 
-pub enum Location {
+pub(crate) enum Location {
     Local(SaleHandle),
     Remote(PeerChannel),
 }
@@ -34,7 +34,7 @@ pub enum Location {
 const RETRY_DELAY: Duration = Duration::from_millis(50);
 
 /// Finds a replica to read from, waiting for a leader until the deadline.
-pub async fn find_replica(
+pub(crate) async fn find_replica(
     port: &Port,
     reader: ReaderIdentity,
     sale: SaleId,
@@ -98,7 +98,7 @@ pub fn read_error(failure: ReadFailure) -> Status {
 
 /// Awaits another node's response until the deadline. The call's own timeout is not enough: it starts only once there
 /// is a connection, and a route that silently drops packets takes long to fail.
-pub async fn await_peer<T>(
+pub(crate) async fn await_peer<T>(
     deadline: Instant,
     response: impl Future<Output = Result<T, Status>>,
 ) -> Result<T, Status> {
@@ -112,7 +112,7 @@ pub async fn await_peer<T>(
 }
 
 /// Converts a peer's error. One without details did not come from a service, which means that the connection failed.
-pub fn peer_error(error: Status) -> Status {
+pub(crate) fn peer_error(error: Status) -> Status {
     if error.details().is_empty() {
         status::failed(FailureReason::NoLeader, 0)
     } else {
@@ -121,7 +121,7 @@ pub fn peer_error(error: Status) -> Status {
 }
 
 /// Awaits a read of the local replica until the deadline.
-pub async fn await_local<T>(
+pub(crate) async fn await_local<T>(
     deadline: Instant,
     read: impl Future<Output = Result<T, ReadFailure>>,
 ) -> Result<T, Status> {

@@ -15,7 +15,7 @@ pub(crate) const LAYOUT_BYTES_MAX: usize = 1 << 30;
 const CAPACITY_BYTES: usize = 16 << 20;
 
 #[derive(Default)]
-pub struct SeatMaps {
+pub(crate) struct SeatMaps {
     /// Keyed by the hash of the compressed bytes, with the most recently used last.
     recent: Mutex<VecDeque<(u128, Bytes)>>,
     /// Decoded maps, for requests that need a few of many sections.

@@ -32,7 +32,7 @@ const ELECTION_WAIT: Duration = Duration::from_millis(500);
 const DISK_FULL_WAIT: Duration = Duration::from_secs(1);
 
 /// The delay for a payment whose provider's breaker is held open.
-pub const PROVIDER_SUSPENDED_RETRY_MS: u32 = 5_000;
+pub(crate) const PROVIDER_SUSPENDED_RETRY_MS: u32 = 5_000;
 
 const NO_EFFECT: &str = ". This attempt had no effect, but an earlier one with the same idempotency key may \
      have succeeded";
@@ -42,7 +42,7 @@ const EARLIER_ATTEMPTS: (&str, &str) = ("earlier_attempts", "may_stand");
 pub type Metadata = Vec<(&'static str, String)>;
 
 /// Returns the log index and result of a successful command, or the status of a failed one.
-pub fn into_result(answer: Answer, now_ms: u64) -> Result<(u64, Done), Status> {
+pub(crate) fn into_result(answer: Answer, now_ms: u64) -> Result<(u64, Done), Status> {
     match answer {
         Answer::Done { log_index, done } => Ok((log_index, done)),
         Answer::Rejected { at, rejection } => {
@@ -66,7 +66,7 @@ pub fn rejected(rejection: Rejection, now_ms: u64) -> Status {
 }
 
 /// Reports that the requested hold has become this order.
-pub fn already_ordered(order: OrderId) -> Status {
+pub(crate) fn already_ordered(order: OrderId) -> Status {
     let order = uuid::Uuid::from_u128(order.0).to_string();
     rejected_with(vec![("order_id", order)], Rejection::HoldConfirmed, 0)
 }
@@ -146,7 +146,7 @@ pub fn shed(shed: Shed) -> Status {
 }
 
 /// Reports that an operator has opened the payment provider's circuit breaker.
-pub fn provider_suspended(provider: &str) -> Status {
+pub(crate) fn provider_suspended(provider: &str) -> Status {
     let message = format!("payments through {provider} are temporarily suspended{NO_EFFECT}");
     let metadata = [("breaker", provider), EARLIER_ATTEMPTS];
     busy(message, &metadata, PROVIDER_SUSPENDED_RETRY_MS)
@@ -184,7 +184,7 @@ pub(crate) fn stale() -> Status {
 }
 
 /// Reports that the command may or may not take effect.
-pub fn unknown_outcome() -> Status {
+pub(crate) fn unknown_outcome() -> Status {
     status(
         Code::Unknown,
         "UNKNOWN_OUTCOME",
@@ -195,7 +195,7 @@ pub fn unknown_outcome() -> Status {
 }
 
 /// Reports that the visitor must solve a challenge before joining.
-pub fn challenge_required(challenge: onsale_proto::channel::v1::SessionChallenge) -> Status {
+pub(crate) fn challenge_required(challenge: onsale_proto::channel::v1::SessionChallenge) -> Status {
     let hardness = (challenge.hardness > 0).then(|| challenge.hardness.to_string());
     let metadata: HashMap<String, String> = [
         ("challenge", challenge.challenge),
@@ -218,12 +218,12 @@ pub fn challenge_required(challenge: onsale_proto::channel::v1::SessionChallenge
 }
 
 /// Refuses a wallet pass for a ticket that is listed for resale.
-pub fn ticket_on_offer() -> Status {
+pub(crate) fn ticket_on_offer() -> Status {
     let message = "the ticket is listed for resale and has no codes until the offer ends";
     status(Code::FailedPrecondition, "TICKET_ON_OFFER", message, None)
 }
 
-pub fn rotating_code_only() -> Status {
+pub(crate) fn rotating_code_only() -> Status {
     let message = "the ticket has only a rotating code, which an Apple Wallet pass cannot show";
     status(
         Code::FailedPrecondition,
@@ -233,13 +233,13 @@ pub fn rotating_code_only() -> Status {
     )
 }
 
-pub fn no_email_server() -> Status {
+pub(crate) fn no_email_server() -> Status {
     let message =
         "this node has no email server for the organiser. Ask the operator to configure one";
     status(Code::FailedPrecondition, "NO_EMAIL_SERVER", message, None)
 }
 
-pub fn too_many_emails(limit: OverLimit) -> Status {
+pub(crate) fn too_many_emails(limit: OverLimit) -> Status {
     let message = "this address has had too many sign-in emails. Retry after the delay";
     status(
         Code::ResourceExhausted,
@@ -250,12 +250,12 @@ pub fn too_many_emails(limit: OverLimit) -> Status {
 }
 
 /// Reports that the operator's signing program did not sign a wallet pass.
-pub fn signer_failed() -> Status {
+pub(crate) fn signer_failed() -> Status {
     let message = "cannot sign the wallet pass. See the node's log for the cause";
     status(Code::Unavailable, "SIGNER_FAILED", message, Some(DELAY))
 }
 
-pub fn unauthenticated(error: Refused) -> Status {
+pub(crate) fn unauthenticated(error: Refused) -> Status {
     let reason = match error {
         Refused::Missing => "API_KEY_MISSING",
         Refused::Ended => "API_KEY_ENDED",
@@ -277,7 +277,7 @@ pub fn unauthenticated(error: Refused) -> Status {
     status(Code::Unauthenticated, reason, &error.to_string(), None)
 }
 
-pub fn forbidden(message: &str) -> Status {
+pub(crate) fn forbidden(message: &str) -> Status {
     let reason = failure_name(FailureReason::Forbidden);
     status(Code::PermissionDenied, reason, message, None)
 }
@@ -292,7 +292,7 @@ pub fn over_limit(limit: OverLimit) -> Status {
 }
 
 /// Reports a request that could not be converted to a command.
-pub fn invalid_input(error: InputError) -> Status {
+pub(crate) fn invalid_input(error: InputError) -> Status {
     match error {
         InputError::Malformed(violations) => bad_request(violations),
         InputError::PassInvalid(fault) => rejected(Rejection::PassInvalid { fault }, 0),
@@ -300,7 +300,7 @@ pub fn invalid_input(error: InputError) -> Status {
 }
 
 /// Reports that the call needs a log level that the cluster has not reached.
-pub fn upgrade_unfinished(level: Level) -> Status {
+pub(crate) fn upgrade_unfinished(level: Level) -> Status {
     let metadata = HashMap::from([("needs_log_level".to_owned(), level.to_string())]);
     let details = ErrorDetails::with_error_info("UPGRADE_UNFINISHED", DOMAIN, metadata);
     let release = level::first_release(level);
@@ -327,7 +327,7 @@ pub fn describe(violations: &[FieldViolation]) -> String {
     parts.join("; ")
 }
 
-pub fn bad_request(mut violations: Vec<FieldViolation>) -> Status {
+pub(crate) fn bad_request(mut violations: Vec<FieldViolation>) -> Status {
     let message = describe(&violations);
     violations.truncate(VIOLATIONS_MAX);
     let mut details = ErrorDetails::with_bad_request(violations);
@@ -341,7 +341,7 @@ pub(crate) fn bad_field(field: impl Into<String>, reason: impl Into<String>) -> 
 }
 
 /// Reports that a watcher has fallen behind the retained changes.
-pub fn compacted() -> Status {
+pub(crate) fn compacted() -> Status {
     status(
         Code::OutOfRange,
         "COMPACTED",
@@ -352,7 +352,7 @@ pub fn compacted() -> Status {
 }
 
 /// Reports that this replica did not reach a watcher's revision in time.
-pub fn revision_ahead() -> Status {
+pub(crate) fn revision_ahead() -> Status {
     status(
         Code::OutOfRange,
         "REVISION_AHEAD",
@@ -363,7 +363,7 @@ pub fn revision_ahead() -> Status {
 
 /// Adds details to an error that tonic itself raised, and returns `None` for any other. The services' errors always
 /// have details, so these codes without details can only come from tonic.
-pub fn from_transport_error(error: &Status, bytes_max: usize) -> Option<Status> {
+pub(crate) fn from_transport_error(error: &Status, bytes_max: usize) -> Option<Status> {
     if !error.details().is_empty() {
         return None;
     }
@@ -407,12 +407,12 @@ pub(crate) fn missing_upload() -> Status {
     status(Code::Internal, "INTERNAL", message, None)
 }
 
-pub fn unknown_upload() -> Status {
+pub(crate) fn unknown_upload() -> Status {
     let message = "the event's organiser has no upload with this ID";
     status(Code::NotFound, "UNKNOWN_UPLOAD", message, None)
 }
 
-pub fn shutting_down() -> Status {
+pub(crate) fn shutting_down() -> Status {
     status(
         Code::Unavailable,
         "SHUTTING_DOWN",

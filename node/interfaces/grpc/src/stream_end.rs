@@ -13,7 +13,7 @@ use crate::metrics::Method;
 use crate::{Partners, Port, deadline, status};
 
 /// Resolves to the final status when a partner's stream has to end.
-pub fn partner_stream_end(
+pub(crate) fn partner_stream_end(
     partners: &Partners,
     method: Method,
     caller: Caller,
@@ -47,7 +47,7 @@ pub fn partner_stream_end(
 }
 
 /// Like [`partner_stream_end`], for either port. A forwarded stream only times out, because the peer checks the rest.
-pub fn stream_end<T>(
+pub(crate) fn stream_end<T>(
     port: &Port,
     method: Method,
     request: &Request<T>,

@@ -28,7 +28,7 @@ pub async fn submit(
 }
 
 /// Like `submit`, but also returns the answer's detail, such as a price or a payment.
-pub async fn submit_detailed(
+pub(crate) async fn submit_detailed(
     gateway: &Gateway,
     sale: SaleId,
     record: Vec<u8>,
@@ -70,7 +70,7 @@ impl AnswerReceiver for Collector {
 }
 
 /// Submits `count` records, and returns their answers in order. A late answer becomes `Answer::Unknown`.
-pub async fn submit_all(
+pub(crate) async fn submit_all(
     gateway: &Gateway,
     sale: SaleId,
     records: Vec<u8>,

@@ -16,7 +16,7 @@ use tonic::{Request, Response, Status};
 use crate::status;
 
 /// The service on the peer listener.
-pub struct VaultReads(pub Arc<dyn Router>);
+pub(crate) struct VaultReads(pub Arc<dyn Router>);
 
 #[tonic::async_trait]
 impl VaultService for VaultReads {

@@ -49,12 +49,13 @@ use crate::reads::{self, Consistency, Location};
 use crate::stream_end::partner_stream_end;
 use crate::{CallCategory, Partners, contacts, deadline, status, unary};
 
-pub use self::captcha::{CaptchaCheck, CaptchaError};
+pub(crate) use self::captcha::CaptchaCheck;
+pub use self::captcha::CaptchaError;
 pub use self::entry::Refusal;
 pub use self::reader::Rooms;
 
 /// The maximum number of visitors in one request.
-pub const VISITORS_MAX: usize = 1000;
+pub(crate) const VISITORS_MAX: usize = 1000;
 
 /// A batch yields to other tasks after verifying this many tokens, which take about 50 microseconds each.
 const TOKENS_AT_ONCE: u32 = 20;
@@ -111,7 +112,7 @@ fn parse_visitor(bytes: &[u8]) -> Result<VisitorId, Status> {
     entry::parse_visitor(bytes).map_err(status::bad_request)
 }
 
-pub fn parse_visitors(bytes: &[bytes::Bytes]) -> Result<Vec<VisitorId>, Status> {
+pub(crate) fn parse_visitors(bytes: &[bytes::Bytes]) -> Result<Vec<VisitorId>, Status> {
     let mut violations = Violations::default();
     if !(1..=VISITORS_MAX).contains(&bytes.len()) {
         violations.add("visitors", format!("must have 1 to {VISITORS_MAX} entries"));

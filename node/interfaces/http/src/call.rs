@@ -74,7 +74,7 @@ type Pending<'a, T> = LocalBoxFuture<'a, Result<T, Problem>>;
 type AnyResult = Box<dyn Any + Send>;
 
 /// Converts the panic of a spawned task into an error for the caller.
-pub fn task_failed(_: tokio::task::JoinError) -> Problem {
+pub(crate) fn task_failed(_: tokio::task::JoinError) -> Problem {
     let detail = "the request failed unexpectedly: check the node's log";
     Problem::new(Reason::Internal, detail)
 }
@@ -300,7 +300,7 @@ impl Call {
     }
 
     /// Returns a ticket's zero-based index in its order. The path parameter counts from 1.
-    pub fn ticket_index(&self) -> Result<u16, Problem> {
+    pub(crate) fn ticket_index(&self) -> Result<u16, Problem> {
         let index = self.numeric_param::<u16>("place")?.checked_sub(1);
         index.ok_or_else(|| {
             Problem::bad_request(format!("place: {}", onsale_units::message!("input.one")))
@@ -308,7 +308,7 @@ impl Call {
     }
 
     /// Parses a numeric path parameter.
-    pub fn numeric_param<T: std::str::FromStr>(&self, name: &str) -> Result<T, Problem> {
+    pub(crate) fn numeric_param<T: std::str::FromStr>(&self, name: &str) -> Result<T, Problem> {
         let text = self.param(name);
         text.parse()
             .map_err(|_| Problem::bad_request(format!("{name}: {text:?} is not a number")))
@@ -329,7 +329,7 @@ impl Call {
         }
     }
 
-    pub fn is_forwarded(&self) -> bool {
+    pub(crate) fn is_forwarded(&self) -> bool {
         header(&self.request, HOP_HEADER).is_some()
     }
 
@@ -363,7 +363,7 @@ impl Call {
     }
 
     /// Runs `work` on the main runtime, and replies with 204 No Content.
-    pub async fn reply_empty<W, F>(&self, work: W) -> Result<HttpResponse, Problem>
+    pub(crate) async fn reply_empty<W, F>(&self, work: W) -> Result<HttpResponse, Problem>
     where
         W: FnOnce(Arc<Admin>) -> F,
         F: Future<Output = Answer<()>> + Send + 'static,

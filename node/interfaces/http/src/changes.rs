@@ -25,11 +25,11 @@ const BATCH_CHANGES_MAX: usize = 20_000;
 /// An idle feed sends a comment this often, so that proxies and clients know that it is alive.
 const KEEP_ALIVE: Duration = Duration::from_secs(10);
 /// The messages buffered for a slow client. When the buffer is full, the feed stalls and is eventually compacted.
-pub const QUEUE_LEN: usize = 4;
+pub(crate) const QUEUE_LEN: usize = 4;
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct ChangesQuery {
+pub(crate) struct ChangesQuery {
     /// The last revision that the caller received.
     from: u64,
 }

@@ -12,7 +12,7 @@ use crate::policy::needs;
 use crate::route_table::RouteTable;
 
 /// The sale stores every scan, so requests to this route are left out of the operator log.
-pub const REDEEM: &str = "/v1/events/{event_id}/gate/redeem";
+pub(crate) const REDEEM: &str = "/v1/events/{event_id}/gate/redeem";
 
 #[rustfmt::skip] // A table.
 pub fn routes(routes: &mut RouteTable) {

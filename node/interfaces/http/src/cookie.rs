@@ -11,7 +11,7 @@ use onsale_api::problem::{Problem, Reason};
 const CONSOLE_HEADER: &str = "x-onsale-console";
 
 /// Returns the token in this cluster's cookie.
-pub fn session_token<'r>(request: &'r HttpRequest, admin: &Admin) -> Option<&'r str> {
+pub(crate) fn session_token<'r>(request: &'r HttpRequest, admin: &Admin) -> Option<&'r str> {
     // Another application's cookie on this host may not be valid UTF-8.
     let cookies = request
         .headers()
@@ -32,7 +32,7 @@ pub fn session_token<'r>(request: &'r HttpRequest, admin: &Admin) -> Option<&'r 
 }
 
 /// Refuses a write that a page of another origin may have caused.
-pub fn check_csrf(request: &HttpRequest) -> Result<(), Problem> {
+pub(crate) fn check_csrf(request: &HttpRequest) -> Result<(), Problem> {
     if request.method() == Method::GET || request.headers().contains_key(CONSOLE_HEADER) {
         return Ok(());
     }

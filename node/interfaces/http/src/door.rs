@@ -63,7 +63,7 @@ pub async fn page(request: HttpRequest) -> Response {
 }
 
 /// Serves the service worker with a hash of all cached files, so that browsers install it again when one changes.
-pub async fn service_worker(app: Data<AppState>) -> HttpResponse {
+pub(crate) async fn service_worker(app: Data<AppState>) -> HttpResponse {
     let (mut urls, names): (Vec<String>, Vec<&str>) = cached().unzip();
     let texts = app.texts();
     urls.extend(texts.names().map(|name| format!("console/{name}")));

@@ -49,7 +49,11 @@ async fn serve(request: HttpRequest, app: Data<AppState>, payload: Payload) -> H
 }
 
 /// Answers a webhook that a rehearsal has sent. It counts as neither accepted nor rejected.
-pub fn of_webhook(request: &HttpRequest, app: &AppState, body: &[u8]) -> Option<HttpResponse> {
+pub(crate) fn of_webhook(
+    request: &HttpRequest,
+    app: &AppState,
+    body: &[u8],
+) -> Option<HttpResponse> {
     let rest = body.strip_prefix(Echo::WEBHOOK_PREFIX.as_bytes())?;
     let (token, _) = str::from_utf8(rest).ok()?.split_once('"')?;
     Some(if app.admin.is_echo_token(token) {

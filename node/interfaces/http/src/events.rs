@@ -205,13 +205,13 @@ pub async fn delete(call: Call) -> Response {
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct LayoutQuery {
+pub(crate) struct LayoutQuery {
     /// `positions` returns only what is needed to draw the plan, at about a tenth of the size.
     form: Option<String>,
 }
 
 impl LayoutQuery {
-    pub fn wants_positions_only(&self) -> Result<bool, Problem> {
+    pub(crate) fn wants_positions_only(&self) -> Result<bool, Problem> {
         match self.form.as_deref() {
             None | Some("full") => Ok(false),
             Some("positions") => Ok(true),
@@ -328,7 +328,7 @@ pub async fn command(call: Call, command: Command<'static>) -> Response {
 }
 
 /// Runs `work` with the event ID in the path and the idempotency key, and replies with its result.
-pub async fn with_event<T: serde::Serialize + Send + 'static, F>(
+pub(crate) async fn with_event<T: serde::Serialize + Send + 'static, F>(
     call: Call,
     work: impl FnOnce(Arc<Admin>, u64, IdempotencyKey) -> F,
 ) -> Response

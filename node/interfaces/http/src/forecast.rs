@@ -37,14 +37,14 @@ pub async fn recommendations(call: Call) -> Response {
         .await
 }
 
-pub async fn propose_prices(call: Call) -> Response {
+pub(crate) async fn propose_prices(call: Call) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
     let categories = call.json::<ProposePrices>()?.into_categories()?;
     call.reply(move |admin| async move { admin.make_proposal(event_id, key, &categories) })
         .await
 }
 
-pub async fn decide_prices(call: Call) -> Response {
+pub(crate) async fn decide_prices(call: Call) -> Response {
     let event_id = call.event_id()?;
     let (proposal, approve) = call.json::<DecidePrices>()?.into_decision()?;
     let caller = call.caller()?;

@@ -13,7 +13,7 @@ use crate::call::{Call, Response};
 use crate::policy::needs;
 use crate::state::AppState;
 
-pub async fn alive() -> HttpResponse {
+pub(crate) async fn alive() -> HttpResponse {
     HttpResponse::Ok().json(json!({ "alive": true }))
 }
 

@@ -5,7 +5,7 @@ use onsale_api::revision::EventLayout;
 use onsale_proto::channel::v1::{SeatMap, Section as ProtoSection, Shape};
 
 /// Adds what revisions have changed to [`view`].
-pub fn event_view(event_id: u64, map: SeatMap, positions_only: bool) -> EventLayout {
+pub(crate) fn event_view(event_id: u64, map: SeatMap, positions_only: bool) -> EventLayout {
     let sections = (0..).zip(&map.sections).filter(|(_, it)| it.retired);
     EventLayout {
         plan_version: map.version,

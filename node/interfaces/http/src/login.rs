@@ -20,7 +20,7 @@ use crate::route_table::RouteTable;
 use crate::state::AppState;
 
 /// A user's token lasts for a working day. A program can fetch a new one at any time, so its token is short-lived.
-pub const SESSION_TTL: Duration = Duration::from_secs(12 * 3600);
+pub(crate) const SESSION_TTL: Duration = Duration::from_secs(12 * 3600);
 const OAUTH_TTL: Duration = Duration::from_secs(600);
 
 #[rustfmt::skip] // A table.
@@ -36,7 +36,7 @@ pub fn routes(routes: &mut RouteTable) {
 
 #[derive(Deserialize, Serialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct LogIn {
+pub(crate) struct LogIn {
     pub name: String,
     pub password: String,
     /// For a user with a second factor: a code from the authenticator app, or a recovery code.
@@ -146,7 +146,7 @@ fn oauth_error(status: u16, error: &str, detail: &str) -> HttpResponse {
     })
 }
 
-pub fn no_store() -> actix_web::HttpResponseBuilder {
+pub(crate) fn no_store() -> actix_web::HttpResponseBuilder {
     let mut response = HttpResponse::Ok();
     response.insert_header((CACHE_CONTROL, "no-store"));
     response

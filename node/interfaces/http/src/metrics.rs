@@ -17,7 +17,7 @@ pub struct HttpMetrics {
 }
 
 /// Counts a connection as open until it is dropped.
-pub struct ConnectionGuard(IntGauge);
+pub(crate) struct ConnectionGuard(IntGauge);
 
 impl Drop for ConnectionGuard {
     fn drop(&mut self) {
@@ -61,16 +61,16 @@ impl HttpMetrics {
         })
     }
 
-    pub fn observe_scan(&self, passes: bool) {
+    pub(crate) fn observe_scan(&self, passes: bool) {
         self.scans[usize::from(passes)].inc();
     }
 
-    pub fn observe_connect(&self) -> ConnectionGuard {
+    pub(crate) fn observe_connect(&self) -> ConnectionGuard {
         self.connections.inc();
         ConnectionGuard(self.connections.clone())
     }
 
-    pub fn observe_call(&self, method: &str, route: &str, status: u16, elapsed: Duration) {
+    pub(crate) fn observe_call(&self, method: &str, route: &str, status: u16, elapsed: Duration) {
         self.calls
             .with_label_values(&[method, route, status_class(status)])
             .inc();

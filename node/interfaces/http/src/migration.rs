@@ -24,7 +24,7 @@ const SERVED: [&str; 10] = [
     "/v1/cluster/recover",
 ];
 
-pub async fn refuse_requests(
+pub(crate) async fn refuse_requests(
     request: ServiceRequest,
     next: Next<impl MessageBody + 'static>,
 ) -> Result<ServiceResponse<BoxBody>, Error> {

@@ -164,7 +164,7 @@ pub async fn log_filter(call: Call) -> Response {
     get_or_set_log_filter(call, None).await
 }
 
-pub async fn set_log_filter(call: Call) -> Response {
+pub(crate) async fn set_log_filter(call: Call) -> Response {
     let LogFilter { filter } = call.json()?;
     get_or_set_log_filter(call, Some(filter)).await
 }
@@ -175,11 +175,11 @@ async fn get_or_set_log_filter(call: Call, filter: Option<String>) -> Response {
         .await
 }
 
-pub async fn sampling(call: Call) -> Response {
+pub(crate) async fn sampling(call: Call) -> Response {
     get_or_set_sampling(call, None).await
 }
 
-pub async fn set_sampling(call: Call) -> Response {
+pub(crate) async fn set_sampling(call: Call) -> Response {
     let Sampling { ratio } = call.json()?;
     get_or_set_sampling(call, Some(ratio)).await
 }

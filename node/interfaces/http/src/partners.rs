@@ -93,7 +93,7 @@ pub async fn add_key(call: Call) -> Response {
     })
 }
 
-pub async fn revoke_key(call: Call) -> Response {
+pub(crate) async fn revoke_key(call: Call) -> Response {
     let key_id = key_id(&call);
     let operator = call.caller()?;
     let RevokeKeyQuery { with_created } = call.query()?;

@@ -20,7 +20,7 @@ use crate::route_table::RouteTable;
 use crate::state::AppState;
 
 /// Providers have no API key. They sign each webhook instead.
-pub const WEBHOOK_PATH: &str = "/payments/{provider}/webhook";
+pub(crate) const WEBHOOK_PATH: &str = "/payments/{provider}/webhook";
 /// The path that nodes give to providers with each payment.
 const CALLBACK_PATH: &str = "/payments/{provider}/news";
 
@@ -55,7 +55,7 @@ pub fn routes(routes: &mut RouteTable) {
 }
 
 /// Returns a route's label in metrics, where webhooks count under one path.
-pub fn route_label(pattern: &str) -> &str {
+pub(crate) fn route_label(pattern: &str) -> &str {
     if pattern == CALLBACK_PATH {
         WEBHOOK_PATH
     } else {
@@ -70,13 +70,15 @@ fn plain_provider(path: &str) -> Option<&str> {
     (is_plain && matches!(rest, "news" | "webhook")).then_some(provider)
 }
 
-pub fn is_plain_webhook(request: &ServiceRequest) -> bool {
+pub(crate) fn is_plain_webhook(request: &ServiceRequest) -> bool {
     request.method() == Method::POST && plain_provider(request.path()).is_some()
 }
 
 /// Serves a webhook without the router, whose regular expressions cost more than the signature check. Every paid
 /// order causes one, and it is neither traced nor audited.
-pub async fn serve_webhook(mut request: ServiceRequest) -> actix_web::Result<ServiceResponse> {
+pub(crate) async fn serve_webhook(
+    mut request: ServiceRequest,
+) -> actix_web::Result<ServiceResponse> {
     let started = Instant::now();
     let app = request.extract::<Data<AppState>>().await?;
     let body = request.extract::<Body>().await;

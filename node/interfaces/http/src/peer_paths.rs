@@ -7,7 +7,7 @@ use onsale_api::former_routes::current_path;
 use onsale_engine::forward::HOP_HEADER;
 
 /// Gives a forwarded request its current path. Must run before the request is routed or cloned.
-pub fn translate(request: &mut ServiceRequest) {
+pub(crate) fn translate(request: &mut ServiceRequest) {
     if !request.headers().contains_key(HOP_HEADER) {
         return;
     }

@@ -35,7 +35,7 @@ pub const fn needs(right: Right) -> Policy {
 }
 
 impl Policy {
-    pub const fn large_body(mut self) -> Policy {
+    pub(crate) const fn large_body(mut self) -> Policy {
         self.takes_plan = true;
         self
     }
@@ -51,13 +51,13 @@ impl Policy {
         self
     }
 
-    pub const fn organiser_scoped(mut self) -> Policy {
+    pub(crate) const fn organiser_scoped(mut self) -> Policy {
         self.knows_organisers = true;
         self
     }
 
     /// Also admits a node that is joining the cluster.
-    pub const fn or_new_node(mut self) -> Policy {
+    pub(crate) const fn or_new_node(mut self) -> Policy {
         self.lets_nodes_join = true;
         self
     }
@@ -116,7 +116,7 @@ pub(crate) fn admits_agents(request: &HttpRequest) -> bool {
 pub(crate) struct Policies(pub Vec<(Method, Option<Policy>)>);
 
 /// Returns the `Allow` header for the request's path, if that path is in the route table.
-pub fn allowed_methods(request: &HttpRequest) -> Option<String> {
+pub(crate) fn allowed_methods(request: &HttpRequest) -> Option<String> {
     let Policies(policies) = request.app_data()?;
     let methods: Vec<&str> = policies.iter().map(|(method, _)| method.as_str()).collect();
     Some(methods.join(", "))

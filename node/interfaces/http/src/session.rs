@@ -122,7 +122,7 @@ fn set_cookie(
 }
 
 /// Parses a body that contains credentials. An error names the expected `fields`, and never quotes the body.
-pub fn secret_body<T: DeserializeOwned>(
+pub(crate) fn secret_body<T: DeserializeOwned>(
     request: &HttpRequest,
     body: &[u8],
     fields: &str,
@@ -168,7 +168,7 @@ async fn sign_in(request: HttpRequest, app: Data<AppState>, Body(body): Body) ->
 }
 
 /// Returns the session that a token belongs to, and sets its cookie.
-pub fn session_response(request: &HttpRequest, admin: &Admin, token: &str) -> Response {
+pub(crate) fn session_response(request: &HttpRequest, admin: &Admin, token: &str) -> Response {
     let caller = admin.authorize(token)?;
     if !caller.role.may(Right::ReadEvents) {
         return Err(Problem::new(

@@ -78,7 +78,7 @@ async fn start(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> R
 }
 
 /// Hands the provider's response to the console, which has the attempt's secret. The relative URL suits any proxy.
-pub async fn callback(request: HttpRequest) -> HttpResponse {
+pub(crate) async fn callback(request: HttpRequest) -> HttpResponse {
     HttpResponse::SeeOther()
         .insert_header((LOCATION, format!("../#sso={}", request.query_string())))
         .insert_header((CACHE_CONTROL, "no-store"))

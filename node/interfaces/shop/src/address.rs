@@ -24,7 +24,7 @@ pub fn client(peer: IpAddr, headers: &HeaderMap, proxies: &[IpNet]) -> IpAddr {
     client
 }
 
-pub fn is_trusted(address: IpAddr, proxies: &[IpNet]) -> bool {
+pub(crate) fn is_trusted(address: IpAddr, proxies: &[IpNet]) -> bool {
     proxies
         .iter()
         .any(|range| range.contains(&address.to_canonical()))
@@ -50,7 +50,7 @@ fn parse(hop: &[u8]) -> Option<IpAddr> {
 pub struct OpenConnections(Mutex<HashMap<[u8; 16], u32>>);
 
 /// Counts one connection while it lives.
-pub struct ConnectionGuard(Arc<OpenConnections>, [u8; 16]);
+pub(crate) struct ConnectionGuard(Arc<OpenConnections>, [u8; 16]);
 
 impl ConnectionGuard {
     /// Returns `None` if the client has too many connections.

@@ -15,7 +15,7 @@ mod refund;
 mod resell;
 mod reservation;
 
-pub use other_date::resume_exchange;
+pub(crate) use other_date::resume_exchange;
 
 use crate::offer::{self, Sale};
 use crate::order_link::{Order, ticket_position, ticket_title};

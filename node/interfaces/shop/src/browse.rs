@@ -13,7 +13,7 @@ mod search_engines;
 mod shortcuts;
 mod status;
 
-pub use self::event::has_resale;
+pub(crate) use self::event::has_resale;
 pub use self::status::Status;
 use crate::prelude::*;
 

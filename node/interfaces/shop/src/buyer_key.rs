@@ -5,7 +5,12 @@ use crate::prelude::*;
 use crate::sign_in;
 
 /// Returns the key for a new purchase. A guest gets a new one each time, and is counted by address at checkout.
-pub fn for_purchase(cx: &Context, sale: &Sale, browser: [u8; 16], purchase: &[u8]) -> [u8; 16] {
+pub(crate) fn for_purchase(
+    cx: &Context,
+    sale: &Sale,
+    browser: [u8; 16],
+    purchase: &[u8],
+) -> [u8; 16] {
     let offer = &sale.offer;
     if offer.buyer_limit == 0 && !offer.has_discounts_per_buyer {
         return browser;
@@ -21,7 +26,7 @@ pub fn for_purchase(cx: &Context, sale: &Sale, browser: [u8; 16], purchase: &[u8
 }
 
 /// Returns whether a key was made for this browser's purchase without a sign-in.
-pub fn is_guest(cx: &Context, key: &[u8], browser: [u8; 16], purchase: &[u8]) -> bool {
+pub(crate) fn is_guest(cx: &Context, key: &[u8], browser: [u8; 16], purchase: &[u8]) -> bool {
     key == browser || key == guest(cx, browser, purchase)
 }
 

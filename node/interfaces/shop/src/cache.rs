@@ -68,7 +68,7 @@ impl Cache {
     }
 
     /// Makes a value expire within `ttl`.
-    pub fn shorten(&self, key: &[u8], ttl: Duration) {
+    pub(crate) fn shorten(&self, key: &[u8], ttl: Duration) {
         if let Some(entry) = self.entries().by_key.get_mut(key) {
             entry.reload_at = entry.reload_at.min(Instant::now() + ttl);
         }

@@ -29,12 +29,15 @@ mod state;
 mod status;
 mod summary;
 
-pub use add_ons::place_add_ons;
-pub use earlier::{RETURNS_MAX, held_seats, next_key, on_sale};
-pub use holding::{Selection, adopt, hold, place, with_current_prices};
-pub use limits::limit_code_attempts;
-pub use methods::{BANK_TRANSFER, page_options, provider_choices};
-pub use referral::has_referral_code;
+pub(crate) use add_ons::place_add_ons;
+pub(crate) use earlier::{RETURNS_MAX, held_seats};
+pub use earlier::{next_key, on_sale};
+pub use holding::{Selection, hold, place};
+pub(crate) use holding::{adopt, with_current_prices};
+pub(crate) use limits::limit_code_attempts;
+pub use methods::BANK_TRANSFER;
+pub(crate) use methods::{page_options, provider_choices};
+pub(crate) use referral::has_referral_code;
 
 use crate::metrics::{Outcome, Step};
 use crate::prelude::*;

@@ -10,7 +10,7 @@ use crate::prelude::*;
 use crate::sign_in;
 
 /// The target of RFC 8058. It has no language, so that it never redirects, and its token is its only credential.
-pub const ONE_CLICK: &str = "^/unsubscribe/{token}";
+pub(crate) const ONE_CLICK: &str = "^/unsubscribe/{token}";
 const FIELD: &str = "opt_in";
 const NAME_CHARS_MAX: usize = 150;
 
@@ -39,7 +39,7 @@ pub fn routes(routes: &mut Routes) {
 
 /// Renders the box. Its value is its sealed wording, so the record has exactly what the buyer read.
 /// `ticked_for` is the organiser for which the buyer has ticked it earlier in this purchase.
-pub async fn checkbox(cx: &Context, sale: &Sale, ticked_for: Option<&str>) -> Markup {
+pub(crate) async fn checkbox(cx: &Context, sale: &Sale, ticked_for: Option<&str>) -> Markup {
     let profile = cx.profile(sale.event.event_id, cx.language()).await;
     if !sale.offer.takes_opt_in || profile.name.is_empty() {
         return html! {};

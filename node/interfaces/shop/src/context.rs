@@ -71,7 +71,7 @@ impl Context {
 
     /// Returns the total after a price rise. As a part of a cache key, it excludes the prices from before the rise,
     /// while buyers who chose alike still share one read.
-    pub fn risen_total(&self) -> Option<i64> {
+    pub(crate) fn risen_total(&self) -> Option<i64> {
         self.request.price_rise.get()?.number("total")
     }
 
@@ -109,7 +109,7 @@ impl Context {
     }
 
     /// Returns the client's address as a key for limits.
-    pub fn client_key(&self) -> [u8; 16] {
+    pub(crate) fn client_key(&self) -> [u8; 16] {
         self.request.client
     }
 
@@ -133,7 +133,7 @@ impl Context {
         }
     }
 
-    pub fn absolute_url(&self, path: impl AsRef<str>) -> String {
+    pub(crate) fn absolute_url(&self, path: impl AsRef<str>) -> String {
         format!("{}{}", self.origin(), self.url(path))
     }
 
@@ -147,7 +147,7 @@ impl Context {
     }
 
     /// Translates a text.
-    pub fn t(&self, key: &str) -> &'static str {
+    pub(crate) fn t(&self, key: &str) -> &'static str {
         self.text(key).unwrap_or_else(|| {
             tracing::error!(key, "a text is missing");
             "\u{fffd}"
@@ -155,7 +155,7 @@ impl Context {
     }
 
     /// Translates a text and fills its placeholders. Those without a value remain, for a script to fill.
-    pub fn tf(&self, key: &str, values: &[(&str, &(dyn Display + Sync))]) -> String {
+    pub(crate) fn tf(&self, key: &str, values: &[(&str, &(dyn Display + Sync))]) -> String {
         self.language().locale().fill_with(key, &|name| match values
             .iter()
             .find(|(it, _)| *it == name)
@@ -166,14 +166,14 @@ impl Context {
     }
 
     /// Translates a text in the plural form for its `$n`.
-    pub fn tn(&self, key: &str, n: impl TryInto<u64>) -> String {
+    pub(crate) fn tn(&self, key: &str, n: impl TryInto<u64>) -> String {
         self.language()
             .locale()
             .plural(key, n.try_into().unwrap_or(0), &[])
     }
 
     /// Seals a value into a URL-safe token. Equal arguments give equal tokens.
-    pub fn seal<T: Serialize + ?Sized>(
+    pub(crate) fn seal<T: Serialize + ?Sized>(
         &self,
         purpose: &str,
         value: &T,
@@ -182,12 +182,16 @@ impl Context {
         lock(&self.request.tokens).seal(self.keys(), purpose, value, expires_at_ms)
     }
 
-    pub fn unseal<T: DeserializeOwned>(&self, purpose: &str, token: &str) -> Result<T, Error> {
+    pub(crate) fn unseal<T: DeserializeOwned>(
+        &self,
+        purpose: &str,
+        token: &str,
+    ) -> Result<T, Error> {
         lock(&self.request.tokens).open(self.keys(), purpose, token, now_ms())
     }
 
     /// Returns the first few tokens that this request has opened or sealed.
-    pub fn known_tokens(&self) -> Vec<String> {
+    pub(crate) fn known_tokens(&self) -> Vec<String> {
         lock(&self.request.tokens).all()
     }
 
@@ -221,7 +225,7 @@ impl Context {
     }
 
     /// Takes the values of the response's `Set-Cookie` headers.
-    pub fn take_new_cookies(&self) -> Vec<String> {
+    pub(crate) fn take_new_cookies(&self) -> Vec<String> {
         std::mem::take(&mut *lock(&self.request.new_cookies))
     }
 
@@ -230,7 +234,7 @@ impl Context {
         if self.is_https() { "__Host-" } else { "" }
     }
 
-    pub fn is_https(&self) -> bool {
+    pub(crate) fn is_https(&self) -> bool {
         self.origin().starts_with("https:")
     }
 }

@@ -3,7 +3,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-pub use onsale_client::UNREACHABLE;
+pub(crate) use onsale_client::UNREACHABLE;
 
 #[derive(Clone, Debug)]
 pub enum Error {
@@ -23,7 +23,7 @@ pub enum Error {
 
 impl Error {
     /// Returns whether the engine was unavailable, so that the outcome of the call is unknown.
-    pub fn is_unavailable(&self) -> bool {
+    pub(crate) fn is_unavailable(&self) -> bool {
         matches!(self, Error::Refused(refusal) if refusal.is_unavailable())
     }
 }
@@ -68,7 +68,7 @@ impl Refusal {
     }
 
     /// Returns whether the engine gave no decision, so that a command may or may not have taken effect.
-    pub fn is_unavailable(&self) -> bool {
+    pub(crate) fn is_unavailable(&self) -> bool {
         const REASONS: [&str; 10] = [
             UNREACHABLE,
             "BUSY",

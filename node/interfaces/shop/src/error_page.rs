@@ -33,7 +33,7 @@ impl Context {
     }
 
     /// Returns a message to show above the form, or the error itself if it needs a page of its own.
-    pub fn form_error_message(&self, error: impl Into<Error>) -> Result<String, Error> {
+    pub(crate) fn form_error_message(&self, error: impl Into<Error>) -> Result<String, Error> {
         match error.into() {
             Error::Invalid(message) => Ok(message),
             Error::TooMany(wait) => Ok(wait_message(self, wait)),

@@ -25,7 +25,7 @@ struct FormToken {
 
 impl Request {
     /// Reads the fields from a posted body and the query.
-    pub fn read_fields(&mut self, body: &[u8]) {
+    pub(crate) fn read_fields(&mut self, body: &[u8]) {
         let mut fields = parse(body);
         let mut query = parse(self.uri.query().unwrap_or_default().as_bytes());
         if let Some((_, token)) = fields.iter().find(|(name, _)| name == KEY_FIELD) {
@@ -99,7 +99,7 @@ impl Context {
     }
 
     /// Renders hidden fields that repeat this request, with the same key.
-    pub fn repeated_fields(&self) -> Markup {
+    pub(crate) fn repeated_fields(&self) -> Markup {
         html! {
             (self.key_field(self.posted_key()))
             @for (name, value) in self.fields() { input type="hidden" name=(name) value=(value); }
@@ -119,7 +119,7 @@ impl Context {
     ///
     /// Browsers send `Sec-Fetch-Site` or `Origin` with every POST. A request with neither is accepted, because it is
     /// not from a browser, and so cannot use a buyer's cookies.
-    pub fn check_form(&self) -> Result<(), Error> {
+    pub(crate) fn check_form(&self) -> Result<(), Error> {
         let is_own = match (self.header("sec-fetch-site"), self.header("origin")) {
             (Some(site), _) => matches!(site, "same-origin" | "none"),
             (None, Some(origin)) => {
@@ -152,7 +152,7 @@ impl Context {
     }
 
     /// Returns the buyer only if the browser has sent its cookie.
-    pub fn buyer_cookie(&self) -> Option<[u8; 16]> {
+    pub(crate) fn buyer_cookie(&self) -> Option<[u8; 16]> {
         self.unseal("buyer", self.cookie(BUYER_COOKIE)?).ok()
     }
 

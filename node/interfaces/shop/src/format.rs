@@ -16,7 +16,7 @@ impl Context {
     }
 
     /// Returns a pattern for scripts, such as `€{amount}`, because browsers differ in their currency symbols.
-    pub fn script_money(&self, currency: &str, decimals: u32) -> serde_json::Value {
+    pub(crate) fn script_money(&self, currency: &str, decimals: u32) -> serde_json::Value {
         let language = self.language().locale();
         let pattern = language.money(1, currency, decimals).replacen(
             &language.decimal(1, decimals),
@@ -41,7 +41,7 @@ impl Context {
         self.instant(DateStyle::Time, ms, zone)
     }
 
-    pub fn date_time(&self, ms: impl TryInto<i64>, zone: &str) -> String {
+    pub(crate) fn date_time(&self, ms: impl TryInto<i64>, zone: &str) -> String {
         self.instant(DateStyle::Medium, ms, zone)
     }
 
@@ -49,7 +49,7 @@ impl Context {
         self.day_as(DateStyle::Day, date)
     }
 
-    pub fn day_as(&self, style: DateStyle, date: jiff::civil::Date) -> String {
+    pub(crate) fn day_as(&self, style: DateStyle, date: jiff::civil::Date) -> String {
         self.language().locale().date(style, date.into())
     }
 
@@ -59,7 +59,7 @@ impl Context {
     }
 
     /// Returns an event's start, or its first and last day. It is empty if the event has no date.
-    pub fn event_dates(&self, event: &api::Event) -> String {
+    pub(crate) fn event_dates(&self, event: &api::Event) -> String {
         let (start, end, zone) = (event.starts_at_ms, last_ms(event), &event.time_zone);
         if start == 0 {
             String::new()
@@ -71,7 +71,7 @@ impl Context {
     }
 
     /// Returns an event's venue and city.
-    pub fn venue_and_city(&self, event: &api::Event) -> String {
+    pub(crate) fn venue_and_city(&self, event: &api::Event) -> String {
         let city = event.listing.as_ref().map_or("", |listing| &listing.city);
         let mut parts = vec![self.name(event, &event.venue), self.name(event, city)];
         parts.retain(|part| !part.is_empty());
@@ -191,7 +191,7 @@ pub fn last_ms(event: &api::Event) -> i64 {
     }
 }
 
-pub fn zoned(ms: i64, zone_name: &str) -> ZonedDateTime {
+pub(crate) fn zoned(ms: i64, zone_name: &str) -> ZonedDateTime {
     Timestamp::from_millisecond(ms)
         .unwrap_or(Timestamp::MAX)
         .to_zoned_datetime(zone(zone_name))

@@ -4,7 +4,7 @@ use crate::error::{Refusal, UNREACHABLE};
 
 /// A request with this header gets status 502 from an instance that cannot sell, and has no effect.
 /// It serves proxies without active health checks. The shop has no other use for that status.
-pub const ONLY_IF_SELLING: &str = "onsale-only-if-selling";
+pub(crate) const ONLY_IF_SELLING: &str = "onsale-only-if-selling";
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Problem {
@@ -15,11 +15,11 @@ pub struct Problem {
 }
 
 impl Problem {
-    pub const STARTING: Problem = Problem {
+    pub(crate) const STARTING: Problem = Problem {
         name: "starting",
         advice: "The first probe has not finished.",
     };
-    pub const CANNOT_START: Problem = Problem {
+    pub(crate) const CANNOT_START: Problem = Problem {
         name: "cannot_start",
         advice: "The shop is not available yet. If you operate it, see the node's log for the reason.",
     };
@@ -59,7 +59,7 @@ impl Problem {
         Problem::OTHER,
     ];
 
-    pub fn from_refusal(refusal: &Refusal) -> Problem {
+    pub(crate) fn from_refusal(refusal: &Refusal) -> Problem {
         match refusal.reason.as_str() {
             reason if reason.starts_with("API_KEY_") => Problem::API_KEY,
             "FORBIDDEN" => Problem::API_KEY,

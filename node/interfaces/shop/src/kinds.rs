@@ -15,7 +15,7 @@ mod visit;
 
 use api::SectionKind;
 
-pub use self::groups::{keep_invitation, resume_invitation};
+pub(crate) use self::groups::{keep_invitation, resume_invitation};
 use self::products::Product;
 use self::visit::{PickerRequest, Problem};
 use crate::checkout::{Selection, limit_code_attempts, place, with_current_prices};

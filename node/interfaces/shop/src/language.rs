@@ -43,7 +43,7 @@ impl Language {
     }
 
     /// Returns whether this is an offered language, or a built-in region of it.
-    pub fn belongs_to(self, offered: Language) -> bool {
+    pub(crate) fn belongs_to(self, offered: Language) -> bool {
         self == offered || languages().find(self.code()) == offered.0
     }
 
@@ -95,12 +95,12 @@ impl Language {
         self.code().to_owned()
     }
 
-    pub fn locale(self) -> &'static onsale_locale::Language {
+    pub(crate) fn locale(self) -> &'static onsale_locale::Language {
         self.0
     }
 
     /// Returns the language that the shop's own texts are in.
-    pub fn of_texts(self) -> &'static onsale_locale::Language {
+    pub(crate) fn of_texts(self) -> &'static onsale_locale::Language {
         if self.0.is_translated() {
             self.0
         } else {
@@ -123,7 +123,7 @@ impl Language {
 }
 
 /// Returns whether a path's first segment has the form of a language. A link outlives the file of its language.
-pub fn is_prefix(segment: &str) -> bool {
+pub(crate) fn is_prefix(segment: &str) -> bool {
     canonical_tag(segment).is_some()
 }
 

@@ -68,7 +68,7 @@ pub async fn attach(cx: &Context, sale: &Sale, hold_id: Bytes) -> Result<(), Err
 }
 
 /// Explains a presale, the buyer's member tickets, or the validity of a membership that is on sale.
-pub fn notices(cx: &Context, sale: &Sale) -> Markup {
+pub(crate) fn notices(cx: &Context, sale: &Sale) -> Markup {
     let (offer, event_id, viewer) = (
         &sale.offer,
         sale.event.event_id,

@@ -38,7 +38,7 @@ pub enum Outcome {
 }
 
 impl Outcome {
-    pub fn from_result<T>(result: &Result<T, Error>) -> Outcome {
+    pub(crate) fn from_result<T>(result: &Result<T, Error>) -> Outcome {
         match result {
             Ok(_) => Outcome::Ok,
             Err(Error::Internal(_)) => Outcome::Failed,
@@ -157,14 +157,14 @@ impl Metrics {
         Some(*problem)
     }
 
-    pub fn set_problem(&self, current: Option<Problem>) {
+    pub(crate) fn set_problem(&self, current: Option<Problem>) {
         for (problem, gauge) in &self.problems {
             gauge.set((current == Some(*problem)).into());
         }
         self.can_sell.set(current.is_none().into());
     }
 
-    pub fn count_response(&self, series: &RouteSeries, status: u16) {
+    pub(crate) fn count_response(&self, series: &RouteSeries, status: u16) {
         let class = usize::from(status / 100).clamp(2, 5) - 2;
         self.responses[class].inc();
         let labels = [series.method, series.route, STATUS_CLASSES[class]];
@@ -174,7 +174,7 @@ impl Metrics {
     }
 
     /// The timer records when it is dropped, so a request also counts if the buyer gives up waiting.
-    pub fn time_request(&self, series: &RouteSeries) -> HistogramTimer {
+    pub(crate) fn time_request(&self, series: &RouteSeries) -> HistogramTimer {
         let labels = [series.method, series.route];
         series
             .seconds
@@ -182,11 +182,11 @@ impl Metrics {
             .start_timer()
     }
 
-    pub fn count_step(&self, step: Step, outcome: Outcome) {
+    pub(crate) fn count_step(&self, step: Step, outcome: Outcome) {
         self.steps[step as usize][outcome as usize].inc();
     }
 
-    pub fn count_call(&self, method: &str) {
+    pub(crate) fn count_call(&self, method: &str) {
         self.calls.with_label_values(&[method]).inc();
     }
 }

@@ -1,7 +1,7 @@
 //! Loads an event with its offer (the tickets and prices on sale), and renders its prices.
 
 use jiff::civil::Date;
-pub use onsale_locale::names::humanize;
+pub(crate) use onsale_locale::names::humanize;
 
 use crate::prelude::*;
 
@@ -31,7 +31,11 @@ pub struct Viewer {
 }
 
 /// Returns the ticket types and prices that are on sale to a buyer now.
-pub async fn for_viewer(cx: &Context, sale: Arc<Sale>, viewer: Viewer) -> Result<Arc<Sale>, Error> {
+pub(crate) async fn for_viewer(
+    cx: &Context,
+    sale: Arc<Sale>,
+    viewer: Viewer,
+) -> Result<Arc<Sale>, Error> {
     if viewer == Viewer::default() && sale.offer.types_open_at_ms == 0 {
         return Ok(sale);
     }
@@ -46,7 +50,7 @@ pub async fn load(cx: &Context, event_id: u64) -> Result<Arc<Sale>, Error> {
 }
 
 /// Returns the offer with the time slots of the day in the request, or else of `default`.
-pub async fn on_day(
+pub(crate) async fn on_day(
     cx: &Context,
     sale: Arc<Sale>,
     default: Option<Date>,
@@ -60,7 +64,7 @@ pub async fn on_day(
 }
 
 /// Returns the offer of the event that the path names, unless it is hidden.
-pub async fn from_path(cx: &Context) -> Result<Arc<Sale>, Error> {
+pub(crate) async fn from_path(cx: &Context) -> Result<Arc<Sale>, Error> {
     let sale = load(cx, cx.id("event")?).await?;
     if sale.is_hidden() {
         return Err(Error::NotFound);
@@ -68,17 +72,17 @@ pub async fn from_path(cx: &Context) -> Result<Arc<Sale>, Error> {
     Ok(sale)
 }
 
-pub fn is_draft(event: &api::Event) -> bool {
+pub(crate) fn is_draft(event: &api::Event) -> bool {
     event.listing.as_ref().is_some_and(|listing| listing.draft)
 }
 
 /// Also loads an archived event, so it is only for visitors who have an order.
-pub async fn load_complete(cx: &Context, event_id: u64) -> Result<Arc<Sale>, Error> {
+pub(crate) async fn load_complete(cx: &Context, event_id: u64) -> Result<Arc<Sale>, Error> {
     fetch(cx, event_id, false, String::new(), None).await
 }
 
 /// Reloads an offer soon, because it shows tickets that have gone. The delay limits the reloads that buyers can cause.
-pub fn mark_outdated(cx: &Context, sale: &Sale) {
+pub(crate) fn mark_outdated(cx: &Context, sale: &Sale) {
     let key = (
         sale.event.event_id,
         true,
@@ -155,12 +159,12 @@ async fn read(
 
 impl Sale {
     /// Returns whether the offer lists only some of the event's time slots.
-    pub fn has_calendar(&self) -> bool {
+    pub(crate) fn has_calendar(&self) -> bool {
         !self.offer.named_sections.is_empty()
     }
 
     /// Returns whether the organiser has closed or cancelled all of these sections, so that they are not sold out.
-    pub fn are_closed<'a>(
+    pub(crate) fn are_closed<'a>(
         &self,
         parts: impl IntoIterator<Item = &'a api::CategorySection>,
     ) -> bool {
@@ -168,7 +172,7 @@ impl Sale {
         parts.peek().is_some() && parts.all(|it| self.offer.closed_sections.contains(&it.section))
     }
 
-    pub fn section_name(&self, section: u32) -> Option<&String> {
+    pub(crate) fn section_name(&self, section: u32) -> Option<&String> {
         let at = if self.has_calendar() {
             self.offer.named_sections.binary_search(&section).ok()?
         } else {
@@ -178,7 +182,7 @@ impl Sale {
     }
 
     /// A draft is hidden until it goes on sale or has a waiting room. Then anyone with its link can open it.
-    pub fn is_hidden(&self) -> bool {
+    pub(crate) fn is_hidden(&self) -> bool {
         let event = &self.event;
         is_draft(event)
             && event.phase() == api::EventPhase::Announced
@@ -186,7 +190,7 @@ impl Sale {
     }
 
     /// Returns whether the buyer has to wait or to be a member, because no code could unlock a ticket type either.
-    pub fn is_closed_to_viewer(&self) -> bool {
+    pub(crate) fn is_closed_to_viewer(&self) -> bool {
         let offer = &self.offer;
         let is_restricted = offer.types_open_at_ms > 0 || !offer.member_classes.is_empty();
         is_restricted && offer.ticket_types.is_empty() && !offer.takes_codes
@@ -200,7 +204,7 @@ impl Sale {
             && prices.all(|it| it.total == 0 && it.sections.iter().all(|it| it.total == 0))
     }
 
-    pub fn rule_name(&self, cx: &Context, id: &str) -> String {
+    pub(crate) fn rule_name(&self, cx: &Context, id: &str) -> String {
         let listed = Some(cx.name(&self.event, id)).filter(|name| *name != id);
         listed.map_or_else(|| humanize(id), str::to_owned)
     }
@@ -222,7 +226,7 @@ impl Sale {
         )
     }
 
-    pub fn seat_name(&self, cx: &Context, ticket: &api::HeldTicket) -> String {
+    pub(crate) fn seat_name(&self, cx: &Context, ticket: &api::HeldTicket) -> String {
         let name = ticket.name.clone().unwrap_or_default();
         cx.seats(
             &self.event,
@@ -240,7 +244,7 @@ impl Sale {
     }
 
     /// Returns the cheapest concession (any ticket type after a category's first), if it is below the advertised price.
-    pub fn concession(&self) -> Option<&api::AllInPrice> {
+    pub(crate) fn concession(&self) -> Option<&api::AllInPrice> {
         let advertised = self.event.prices.as_ref()?.all_in_least;
         let categories = self.offer.categories.iter();
         categories
@@ -263,12 +267,12 @@ impl Sale {
     }
 }
 
-pub fn picture_path(event_id: u64, upload_id: &str) -> String {
+pub(crate) fn picture_path(event_id: u64, upload_id: &str) -> String {
     format!("/pictures/{event_id}/{upload_id}")
 }
 
 /// Lists each category with its all-in prices, what is left of it, and the next price rise.
-pub fn price_table(cx: &Context, sale: &Sale) -> Markup {
+pub(crate) fn price_table(cx: &Context, sale: &Sale) -> Markup {
     let categories = sale.offer.categories.iter();
     let priced = categories.filter(|category| !category.prices.is_empty());
     let order_fees = priced.clone().map(|category| category.prices[0].order_fees);

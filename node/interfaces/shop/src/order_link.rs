@@ -64,7 +64,7 @@ impl OrderLink {
     }
 
     /// Returns a link for the order's present address, which no browser owns.
-    pub fn emailed(event_id: u64, order_id: &[u8], email_changes: u32) -> OrderLink {
+    pub(crate) fn emailed(event_id: u64, order_id: &[u8], email_changes: u32) -> OrderLink {
         OrderLink {
             revision: email_changes,
             ..OrderLink::new(event_id, order_id, [0; 16])
@@ -103,7 +103,7 @@ impl OrderLink {
     }
 
     /// Refuses a link that a change of address has replaced. Returns the current link, and whether the visitor owns it.
-    pub fn authorise(
+    pub(crate) fn authorise(
         self,
         cx: &Context,
         contact: &api::Contact,
@@ -129,11 +129,11 @@ impl OrderLink {
     }
 
     /// Returns whether a change of address has made this link.
-    pub fn is_replacement(&self) -> bool {
+    pub(crate) fn is_replacement(&self) -> bool {
         self.revision > 0
     }
 
-    pub fn belongs_to_browser(&self, cx: &Context) -> bool {
+    pub(crate) fn belongs_to_browser(&self, cx: &Context) -> bool {
         self.browser
             .zip(cx.buyer_cookie())
             .is_some_and(|(start, cookie)| cookie.starts_with(&start))
@@ -212,7 +212,7 @@ impl GiftLink {
     }
 
     /// Returns whether this is the invitation from which the stored link was made.
-    pub fn was_accepted_as(&self, cx: &Context, stored_url: &str) -> bool {
+    pub(crate) fn was_accepted_as(&self, cx: &Context, stored_url: &str) -> bool {
         let accepted = cx.unseal::<GiftLink>("ticket", last_segment(stored_url));
         accepted.is_ok_and(|link| link.stored == self.stored)
     }
@@ -259,7 +259,10 @@ impl Order {
 
     /// Reads only the contact, which is all that an order has while its payment is awaited. The second value is whether
     /// it was reported as somebody else's.
-    pub async fn open_contact(cx: &Context, presented: OrderLink) -> Result<(Order, bool), Error> {
+    pub(crate) async fn open_contact(
+        cx: &Context,
+        presented: OrderLink,
+    ) -> Result<(Order, bool), Error> {
         let request = api::GetContactRequest {
             event_id: presented.event_id,
             order_id: presented.id(),
@@ -282,7 +285,7 @@ impl Order {
     }
 
     /// Returns the redirect to the sign-in page, unless the visitor is the owner.
-    pub fn require_owner(&self, cx: &Context) -> Option<Response> {
+    pub(crate) fn require_owner(&self, cx: &Context) -> Option<Response> {
         let next = if cx.is_post() {
             cx.url(self.link.path(cx))
         } else {
@@ -333,12 +336,12 @@ pub async fn tickets(
     }
 }
 
-pub fn last_segment(url: &str) -> &str {
+pub(crate) fn last_segment(url: &str) -> &str {
     url.rsplit('/').next().unwrap_or_default()
 }
 
 /// Returns a ticket's position in its order, counted from 1.
-pub fn ticket_position(ticket: &api::Ticket) -> u32 {
+pub(crate) fn ticket_position(ticket: &api::Ticket) -> u32 {
     ticket
         .number
         .split_once('-')
@@ -347,7 +350,7 @@ pub fn ticket_position(ticket: &api::Ticket) -> u32 {
 }
 
 /// Names a ticket's seat in the visitor's language, after its trip if it has one.
-pub fn ticket_title(cx: &Context, event: &api::Event, ticket: &api::Ticket) -> String {
+pub(crate) fn ticket_title(cx: &Context, event: &api::Event, ticket: &api::Ticket) -> String {
     let mut seat = ticket.seat.clone().unwrap_or_default();
     if let Some(last) = ticket.also.last().filter(|_| ticket.trip.is_some()) {
         seat.section = onsale_locale::names::trip_section(&seat.section, &last.section);
@@ -356,7 +359,7 @@ pub fn ticket_title(cx: &Context, event: &api::Event, ticket: &api::Ticket) -> S
 }
 
 /// Returns the name of a coach's section without its leg.
-pub fn coach<'a>(section: &'a str, from_stop: &str) -> &'a str {
+pub(crate) fn coach<'a>(section: &'a str, from_stop: &str) -> &'a str {
     section
         .split_once(&format!(" ({from_stop}"))
         .map_or(section, |(coach, _)| coach)

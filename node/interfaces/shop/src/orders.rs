@@ -13,9 +13,9 @@ mod sign_in_pages;
 mod ticket;
 mod ticket_card;
 
-pub use contact::{awaited_card, open_awaited};
-pub use invoice::advance_card;
-pub use qr::text_code;
+pub(crate) use contact::{awaited_card, open_awaited};
+pub(crate) use invoice::advance_card;
+pub(crate) use qr::text_code;
 pub use recent::all as recent_orders;
 
 use crate::order_link::Order;

@@ -14,9 +14,9 @@ use crate::routes::split_language;
 use crate::ui::Reserve;
 
 /// The cookie that a browser has while it has unpaid tickets.
-pub const BASKET_COOKIE: &str = "basket";
+pub(crate) const BASKET_COOKIE: &str = "basket";
 /// The names of the legal pages.
-pub const LEGAL_PAGES: [&str; 4] = ["imprint", "terms", "privacy", "accessibility"];
+pub(crate) const LEGAL_PAGES: [&str; 4] = ["imprint", "terms", "privacy", "accessibility"];
 /// Room for the markup around a typical body.
 const LAYOUT_BYTES: usize = 6 << 10;
 
@@ -65,7 +65,7 @@ impl Page {
     }
 
     /// Fetches a module together with the script that imports it.
-    pub fn preload(self, name: &str) -> Page {
+    pub(crate) fn preload(self, name: &str) -> Page {
         self.head(html! { link rel="modulepreload" href=(assets::url(name)); })
     }
 
@@ -87,7 +87,7 @@ impl Page {
         Page { step, ..self }
     }
 
-    pub fn narrow(mut self) -> Page {
+    pub(crate) fn narrow(mut self) -> Page {
         self.is_narrow = true;
         self
     }
@@ -105,7 +105,7 @@ impl Page {
     }
 
     /// Lets the page load from another origin.
-    pub fn allow_origin(mut self, origin: &str) -> Page {
+    pub(crate) fn allow_origin(mut self, origin: &str) -> Page {
         if origin
             .bytes()
             .all(|byte| byte.is_ascii_alphanumeric() || b":/.-_*".contains(&byte))

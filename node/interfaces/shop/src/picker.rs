@@ -11,7 +11,7 @@ mod map;
 mod script;
 
 pub use choice::{Area, Choice, TICKETS_MAX, View};
-pub use companions::{COMPANIONS_MAX, check_companions};
+pub(crate) use companions::{COMPANIONS_MAX, check_companions};
 
 use crate::assets;
 use crate::offer::{self, Sale};
@@ -144,7 +144,7 @@ pub async fn picker(cx: &Context, picker: Picker<'_>) -> Result<Markup, Error> {
 }
 
 /// Returns the sections without numbered seats, each with its category.
-pub fn standing_areas(
+pub(crate) fn standing_areas(
     offer: &api::SaleOffer,
 ) -> impl Iterator<Item = (u32, &api::CategorySection)> {
     (0..).zip(&offer.categories).flat_map(|(index, category)| {

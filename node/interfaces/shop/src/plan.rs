@@ -131,7 +131,7 @@ impl Plan {
     }
 
     /// Returns "Stalls, Row N, Seat 31", or the section's name for a standing place.
-    pub fn seat_name(&self, cx: &Context, event: &api::Event, seat: api::SeatRef) -> String {
+    pub(crate) fn seat_name(&self, cx: &Context, event: &api::Event, seat: api::SeatRef) -> String {
         let section = self.map.sections.get(seat.section as usize);
         let section = cx.section(event, section.map_or("", |section| &section.name));
         let labels = self

@@ -45,7 +45,7 @@ impl Answers {
     }
 
     /// Returns the answers that fit this event's share of a link.
-    pub fn for_link(&self, events: usize) -> Answers {
+    pub(crate) fn for_link(&self, events: usize) -> Answers {
         let (mut kept, mut bytes) = (BTreeMap::new(), 0);
         for (ticket, answers) in &self.0 {
             let sizes = answers.iter().map(|it| it.0.len() + it.1.len());
@@ -69,7 +69,7 @@ impl Answers {
     }
 }
 
-pub struct AskedTicket {
+pub(crate) struct AskedTicket {
     /// Identifies the ticket within its event. It has only letters and digits.
     pub key: String,
     pub title: String,
@@ -77,7 +77,7 @@ pub struct AskedTicket {
     pub is_add_on: bool,
 }
 
-pub struct Questionnaire<'a> {
+pub(crate) struct Questionnaire<'a> {
     pub event_id: u64,
     pub questions: &'a [api::Question],
     pub tickets: Vec<AskedTicket>,

@@ -83,7 +83,7 @@ pub fn buyer(cx: &Context, event_id: u64) -> [u8; 16] {
 }
 
 /// Returns the people whom a buyer named in a high-demand queue, if this is that buyer's browser.
-pub fn registered_guests(cx: &Context, event_id: u64, buyer: &[u8]) -> Vec<api::Holder> {
+pub(crate) fn registered_guests(cx: &Context, event_id: u64, buyer: &[u8]) -> Vec<api::Holder> {
     let entry = Entry::from_cookie(cx, event_id).filter(|it| it.is_binding && it.visitor == buyer);
     entry.map(|entry| entry.holders("")).unwrap_or_default()
 }

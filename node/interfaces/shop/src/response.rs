@@ -66,13 +66,13 @@ impl Response {
         &self.body
     }
 
-    pub fn with_body(mut self, body: Vec<u8>) -> Response {
+    pub(crate) fn with_body(mut self, body: Vec<u8>) -> Response {
         self.body = body.into();
         self
     }
 
     /// Replaces the body by one that is already compressed.
-    pub fn with_gzip(mut self, body: Vec<u8>) -> Response {
+    pub(crate) fn with_gzip(mut self, body: Vec<u8>) -> Response {
         self.headers.insert(
             header::CONTENT_ENCODING,
             const { HeaderValue::from_static("gzip") },
@@ -93,18 +93,18 @@ impl Response {
     }
 
     /// Lets caches keep the response for a year. Its URL must change with its content.
-    pub fn immutable(self) -> Response {
+    pub(crate) fn immutable(self) -> Response {
         self.header("cache-control", "public, max-age=31536000, immutable")
     }
 
     /// Lets caches keep a public page for only a second, whatever its route allows.
-    pub fn short_lived(self) -> Response {
+    pub(crate) fn short_lived(self) -> Response {
         self.header("cache-control", "public, max-age=1")
             .with_ttl_max(Some(Duration::from_secs(1)))
     }
 
     /// Limits how long the shop's own cache keeps a public page.
-    pub fn with_ttl_max(self, ttl_max: Option<Duration>) -> Response {
+    pub(crate) fn with_ttl_max(self, ttl_max: Option<Duration>) -> Response {
         Response { ttl_max, ..self }
     }
 
@@ -121,7 +121,11 @@ impl Response {
     }
 
     /// Finishes a response for one visitor.
-    pub fn finish_private(mut self, request: &HeaderMap, cookies: &[String]) -> HttpResponse {
+    pub(crate) fn finish_private(
+        mut self,
+        request: &HeaderMap,
+        cookies: &[String],
+    ) -> HttpResponse {
         // A response without its own caching rule is personal, so keep it out of search engines.
         if !self.headers.contains_key(header::CACHE_CONTROL) {
             self.headers.insert(
@@ -144,7 +148,7 @@ impl Response {
     }
 
     /// Finishes a response that is the same for everybody.
-    pub fn into_public(mut self, ttl_s: u64) -> PublicResponse {
+    pub(crate) fn into_public(mut self, ttl_s: u64) -> PublicResponse {
         // A CDN may lengthen any lifetime, and no script can correct a redirect that a browser has kept.
         if self.status == StatusCode::SEE_OTHER {
             self.add_defaults(header_value("no-store"));
@@ -216,18 +220,18 @@ impl Response {
 }
 
 /// A public response, ready to be sent many times.
-pub struct PublicResponse {
+pub(crate) struct PublicResponse {
     plain: Response,
     compressed: Option<Response>,
     etag: String,
 }
 
 impl PublicResponse {
-    pub fn ttl_max(&self) -> Option<Duration> {
+    pub(crate) fn ttl_max(&self) -> Option<Duration> {
         self.plain.ttl_max
     }
 
-    pub fn to_http(&self, request: &HeaderMap) -> HttpResponse {
+    pub(crate) fn to_http(&self, request: &HeaderMap) -> HttpResponse {
         let compressed = self.compressed.as_ref().filter(|_| accepts_gzip(request));
         let mut response = compressed.unwrap_or(&self.plain).clone();
         let cached = request
@@ -242,7 +246,7 @@ impl PublicResponse {
     }
 
     /// Returns the approximate size in memory, with the headers.
-    pub fn size_bytes(&self) -> usize {
+    pub(crate) fn size_bytes(&self) -> usize {
         self.compressed
             .iter()
             .chain([&self.plain])
@@ -265,7 +269,7 @@ fn gzip_quickly(body: &[u8]) -> Option<Vec<u8>> {
     Some(gzip)
 }
 
-pub fn accepts_gzip(request: &HeaderMap) -> bool {
+pub(crate) fn accepts_gzip(request: &HeaderMap) -> bool {
     let accepted = request
         .get(header::ACCEPT_ENCODING)
         .and_then(|codings| codings.to_str().ok());

@@ -122,7 +122,7 @@ impl Route {
 }
 
 /// Splits `/en/search` into English and `/search`.
-pub fn split_language(path: &str) -> (Option<Language>, &str) {
+pub(crate) fn split_language(path: &str) -> (Option<Language>, &str) {
     let code = path
         .strip_prefix('/')
         .and_then(|rest| rest.split(['/', '?']).next());

@@ -21,7 +21,7 @@ pub fn routes(routes: &mut Routes) {
 }
 
 /// Returns the page on which a payment is made, at any provider.
-pub fn payment_url(
+pub(crate) fn payment_url(
     cx: &Context,
     event_id: u64,
     payment: &api::Payment,

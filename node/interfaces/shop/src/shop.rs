@@ -76,7 +76,7 @@ impl Shop {
     }
 
     /// Reports visits until it is dropped.
-    pub async fn run_visit_reports(self) {
+    pub(crate) async fn run_visit_reports(self) {
         loop {
             tokio::time::sleep(REPORT_INTERVAL).await;
             self.report_visits().await;
@@ -95,7 +95,7 @@ impl Shop {
     }
 
     /// Reads from the engine through the cache.
-    pub async fn cached<R: Rpc>(
+    pub(crate) async fn cached<R: Rpc>(
         &self,
         request: R,
         ttl_s: u64,
@@ -130,7 +130,7 @@ impl Shop {
     /// Caches any value. `load` returns it with its size in bytes. Each type has its own keys.
     ///
     /// This is not an `async fn`, because every handler's future would then have room for `load`, which rarely runs.
-    pub fn get_or_load<'a, T: Any + Send + Sync>(
+    pub(crate) fn get_or_load<'a, T: Any + Send + Sync>(
         &'a self,
         key: impl Serialize,
         ttl: Duration,
@@ -198,7 +198,7 @@ impl Shop {
     }
 
     /// Works like `profile`, for a response that must not wait for an engine that is unavailable.
-    pub async fn profile_if_quick(
+    pub(crate) async fn profile_if_quick(
         &self,
         event_id: u64,
         language: Language,
@@ -218,7 +218,7 @@ impl Shop {
     }
 
     /// Hashes with the first secret, so the result changes when the secrets are rotated.
-    pub fn keyed_hash(&self, purpose: &str, parts: &[&[u8]]) -> [u8; 32] {
+    pub(crate) fn keyed_hash(&self, purpose: &str, parts: &[&[u8]]) -> [u8; 32] {
         self.0.keys.hash(purpose, parts)
     }
 
@@ -228,18 +228,23 @@ impl Shop {
     }
 
     /// Returns an idempotency key that depends only on the arguments, and has the timestamp of `base`.
-    pub fn derive_key(&self, base: &[u8], label: &str) -> Bytes {
+    pub(crate) fn derive_key(&self, base: &[u8], label: &str) -> Bytes {
         let hash = ring::digest::digest(&ring::digest::SHA256, &[base, label.as_bytes()].concat());
         uuid_v7(base, hash.as_ref())
     }
 
     /// Takes `cost` from the allowance of `key`.
-    pub fn check_rate_limit(&self, limit: &Limit, key: &[u8], cost: u32) -> Result<(), Error> {
+    pub(crate) fn check_rate_limit(
+        &self,
+        limit: &Limit,
+        key: &[u8],
+        cost: u32,
+    ) -> Result<(), Error> {
         let charged = self.0.limiter.charge(limit, key, cost.into());
         charged.map_err(Error::TooMany)
     }
 
-    pub fn refund_limit(&self, limit: &Limit, key: &[u8], cost: u32) {
+    pub(crate) fn refund_limit(&self, limit: &Limit, key: &[u8], cost: u32) {
         // A refund never exceeds the limit.
         let _ = self.0.limiter.charge(limit, key, -i64::from(cost));
     }

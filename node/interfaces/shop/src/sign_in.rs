@@ -8,14 +8,14 @@ const SESSION: Duration = Duration::from_secs(12 * 3_600);
 const REMEMBERED: Duration = Duration::from_secs(30 * 24 * 3_600);
 
 /// The refusal that leads to the sign-in prompt. All limits share it, so it does not reveal which was reached.
-pub const NEEDED: &str = "ADDRESS_UNVERIFIED";
+pub(crate) const NEEDED: &str = "ADDRESS_UNVERIFIED";
 /// The form field with which a buyer gives up their unpaid orders.
-pub const REPLACE_UNPAID: &str = "replace_unpaid";
+pub(crate) const REPLACE_UNPAID: &str = "replace_unpaid";
 /// The longest path that the link in a sign-in email can lead to. The browser keeps a longer one in a cookie.
-pub const NEXT_BYTES_MAX: usize = 300;
+pub(crate) const NEXT_BYTES_MAX: usize = 300;
 const LONG_NEXT_COOKIE: &str = "next";
 /// Stores the order's page to which a buyer returns from the waiting room of another date.
-pub const EXCHANGE_QUEUE_COOKIE: &str = "exchange-queue";
+pub(crate) const EXCHANGE_QUEUE_COOKIE: &str = "exchange-queue";
 /// Proxies commonly allow 4 KiB for all headers of a response.
 const COOKIE_BYTES_MAX: usize = 2_800;
 const LONG_NEXT: &str = "/basket?signed_in=1";
@@ -34,13 +34,13 @@ pub fn email(cx: &Context) -> Option<String> {
     normalize_email(&cx.unseal::<String>(COOKIE, cx.cookie(COOKIE)?).ok()?)
 }
 
-pub fn start_session(cx: &Context, email: &str, is_remembered: bool) {
+pub(crate) fn start_session(cx: &Context, email: &str, is_remembered: bool) {
     let lifetime = is_remembered.then_some(REMEMBERED);
     let expires_at_ms = now_ms() + lifetime.unwrap_or(SESSION).as_millis() as u64;
     cx.set_cookie(COOKIE, &cx.seal(COOKIE, &email, expires_at_ms), lifetime);
 }
 
-pub fn end_session(cx: &Context) {
+pub(crate) fn end_session(cx: &Context) {
     for cookie in [COOKIE, LONG_NEXT_COOKIE, EXCHANGE_QUEUE_COOKIE] {
         cx.set_cookie(cookie, "", Some(Duration::ZERO));
     }
@@ -54,7 +54,7 @@ pub fn url(cx: &Context, next: &str, event_id: u64) -> String {
 }
 
 /// Returns the path of the sign-in page for a buyer who has reached a limit.
-pub fn prompt_url(cx: &Context, next: &str, event_id: u64) -> String {
+pub(crate) fn prompt_url(cx: &Context, next: &str, event_id: u64) -> String {
     let mut next = next.to_owned();
     if next.len() > NEXT_BYTES_MAX {
         let token = cx.seal(LONG_NEXT_COOKIE, &next, u64::MAX);
@@ -80,7 +80,7 @@ pub fn destination(cx: &Context, next: &str) -> String {
 }
 
 /// Reads the full-width forms of East Asian keyboards as ASCII.
-pub fn half_width(c: char) -> char {
+pub(crate) fn half_width(c: char) -> char {
     match c {
         '\u{ff01}'..='\u{ff5e}' => char::from((u32::from(c) - 0xfee0) as u8),
         _ => c,
@@ -88,22 +88,22 @@ pub fn half_width(c: char) -> char {
 }
 
 /// Returns an address in the form that gives access to its orders.
-pub fn normalize_email(typed: &str) -> Option<String> {
+pub(crate) fn normalize_email(typed: &str) -> Option<String> {
     onsale_units::email::address(typed).filter(|address| !address.ends_with("@localhost"))
 }
 
 /// Returns the key by which limits count an address.
-pub fn mailbox_key(email: &str) -> String {
+pub(crate) fn mailbox_key(email: &str) -> String {
     onsale_units::email::inbox(email).unwrap_or_default()
 }
 
 /// Returns the ID that joins a buyer's contact and ticket holders, so that an export or erasure finds them together.
-pub fn subject_id(shop: &Shop, email: &str) -> String {
+pub(crate) fn subject_id(shop: &Shop, email: &str) -> String {
     let hash = |email: String| hex::encode(&shop.keyed_hash("subject", &[email.as_bytes()])[..16]);
     normalize_email(email).map(hash).unwrap_or_default()
 }
 
-pub fn is_signed_in_as(cx: &Context, address: &str) -> bool {
+pub(crate) fn is_signed_in_as(cx: &Context, address: &str) -> bool {
     email(cx).is_some_and(|own| mailbox_key(&own) == mailbox_key(address))
 }
 
@@ -114,7 +114,7 @@ pub fn person(cx: &Context) -> Option<[u8; 16]> {
 }
 
 /// Returns the `Contact.buyer_check` of a purchase under this address.
-pub fn buyer_check(cx: &Context, address: &str) -> i32 {
+pub(crate) fn buyer_check(cx: &Context, address: &str) -> i32 {
     let check = if !is_signed_in_as(cx, address) {
         api::BuyerCheck::Unverified
     } else if cx.has(REPLACE_UNPAID) {
@@ -132,18 +132,23 @@ pub fn client(cx: &Context, scope: u64) -> Vec<u8> {
 }
 
 /// Replaces the error of a limit with the sign-in prompt, unless the buyer is signed in already.
-pub fn prompt_or(cx: &Context, error: Error) -> Error {
+pub(crate) fn prompt_or(cx: &Context, error: Error) -> Error {
     email(cx).map_or_else(|| Refusal::new(NEEDED).into(), |_| error)
 }
 
 /// Counts against a limit per client. `scope` is an event's ID, or 0 for the whole shop.
-pub fn limit_client(cx: &Context, limit: &Limit, scope: u64, cost: u32) -> Result<(), Error> {
+pub(crate) fn limit_client(
+    cx: &Context,
+    limit: &Limit,
+    scope: u64,
+    cost: u32,
+) -> Result<(), Error> {
     cx.check_rate_limit(limit, &client(cx, scope), cost)
         .map_err(|error| prompt_or(cx, error))
 }
 
 /// Counts against a limit per inbox, and returns the key. The signed-in owner has an allowance of their own.
-pub fn limit_inbox(cx: &Context, limit: &Limit, address: &str) -> Result<Vec<u8>, Error> {
+pub(crate) fn limit_inbox(cx: &Context, limit: &Limit, address: &str) -> Result<Vec<u8>, Error> {
     let key = if is_signed_in_as(cx, address) {
         client(cx, 0)
     } else {
@@ -155,13 +160,13 @@ pub fn limit_inbox(cx: &Context, limit: &Limit, address: &str) -> Result<Vec<u8>
 }
 
 /// Counts one email to an address that anybody could have typed.
-pub fn limit_emails(cx: &Context, email: &str) -> Result<(), Error> {
+pub(crate) fn limit_emails(cx: &Context, email: &str) -> Result<(), Error> {
     count_email(cx, &client(cx, 0), email).map_err(|error| prompt_or(cx, error))?;
     limit_inbox(cx, &TO_MAILBOX, email).map(drop)
 }
 
 /// Counts one sign-in email. It counts by network even after a sign-in, or each would pay for sixty more.
-pub fn limit_sign_ins(cx: &Context, email: &str) -> Result<(), Error> {
+pub(crate) fn limit_sign_ins(cx: &Context, email: &str) -> Result<(), Error> {
     count_email(cx, &cx.client_key(), email)?;
     cx.check_rate_limit(&SIGN_INS_TO_MAILBOX, mailbox_key(email).as_bytes(), 1)
 }

@@ -22,7 +22,7 @@ pub async fn for_event(cx: &Context, event_id: u64, zone: &str) -> Markup {
 /// Terms that are not rendered yet. A page fetches them together with its hold or order.
 pub type Fetched = Result<api::GetTermsResponse, Refusal>;
 
-pub async fn of_hold(cx: &Context, event_id: u64, hold_id: Bytes) -> Fetched {
+pub(crate) async fn of_hold(cx: &Context, event_id: u64, hold_id: Bytes) -> Fetched {
     let request = api::GetTermsRequest {
         event_id,
         hold_id,
@@ -31,7 +31,7 @@ pub async fn of_hold(cx: &Context, event_id: u64, hold_id: Bytes) -> Fetched {
     cx.call(request).await
 }
 
-pub async fn of_order(cx: &Context, event_id: u64, order_id: Bytes) -> Fetched {
+pub(crate) async fn of_order(cx: &Context, event_id: u64, order_id: Bytes) -> Fetched {
     let request = api::GetTermsRequest {
         event_id,
         order_id,
@@ -41,7 +41,11 @@ pub async fn of_order(cx: &Context, event_id: u64, order_id: Bytes) -> Fetched {
 }
 
 /// Returns the deadline for a full refund, if the event has moved since the hold was placed.
-pub async fn full_refund_until_ms(cx: &Context, event_id: u64, hold_id: Bytes) -> Option<u64> {
+pub(crate) async fn full_refund_until_ms(
+    cx: &Context,
+    event_id: u64,
+    hold_id: Bytes,
+) -> Option<u64> {
     of_hold(cx, event_id, hold_id)
         .await
         .ok()?
@@ -49,7 +53,7 @@ pub async fn full_refund_until_ms(cx: &Context, event_id: u64, hold_id: Bytes) -
 }
 
 /// Tells a buyer whose payment is awaited how the event has changed. `until_ms` is from `full_refund_until_ms`.
-pub fn change_notice(cx: &Context, event: &api::Event, until_ms: Option<u64>) -> Markup {
+pub(crate) fn change_notice(cx: &Context, event: &api::Event, until_ms: Option<u64>) -> Markup {
     let (title, zone) = (cx.title(event), &event.time_zone);
     let facts = [
         cx.event_dates(event),
@@ -80,13 +84,13 @@ pub fn change_notice(cx: &Context, event: &api::Event, until_ms: Option<u64>) ->
     ui::notice(Tone::Warning, &text)
 }
 
-pub async fn for_order(cx: &Context, event_id: u64, order_id: &[u8], zone: &str) -> Markup {
+pub(crate) async fn for_order(cx: &Context, event_id: u64, order_id: &[u8], zone: &str) -> Markup {
     let terms = of_order(cx, event_id, Bytes::copy_from_slice(order_id)).await;
     render(cx, event_id, terms.as_ref(), zone).await
 }
 
 /// Renders a season ticket's terms. It omits the event's refund tiers, which apply only to single tickets.
-pub async fn for_season_order(
+pub(crate) async fn for_season_order(
     cx: &Context,
     event_id: u64,
     mut terms: Fetched,
@@ -99,7 +103,7 @@ pub async fn for_season_order(
     html! { p { (cx.t("checkout.season_terms")) " " (cx.t("after.return.season_hint")) } (others) }
 }
 
-pub async fn for_offer(cx: &Context, event_id: u64, ticket: &str, zone: &str) -> Markup {
+pub(crate) async fn for_offer(cx: &Context, event_id: u64, ticket: &str, zone: &str) -> Markup {
     let request = api::GetTermsRequest {
         event_id,
         offer: ticket.into(),

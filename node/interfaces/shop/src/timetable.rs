@@ -24,7 +24,11 @@ pub fn time(
 }
 
 /// Returns "Kassel 08:37 → Mannheim 10:46", if the line has a timetable.
-pub async fn trip_times(cx: &Context, event: &api::Event, trip: &api::Trip) -> Option<String> {
+pub(crate) async fn trip_times(
+    cx: &Context,
+    event: &api::Event,
+    trip: &api::Trip,
+) -> Option<String> {
     let line = cx.inventory(event.event_id, INVENTORY_TTL_S).await.ok()?;
     let label = |name: &str| {
         let stop = line.stops.iter().position(|stop| stop == name)?;
@@ -36,13 +40,17 @@ pub async fn trip_times(cx: &Context, event: &api::Event, trip: &api::Trip) -> O
 }
 
 /// Returns when the train calls at a stop. Without a timetable, only the first stop has a time: the event's start.
-pub fn stop_ms(event: &api::Event, line: &api::GetInventoryResponse, stop: usize) -> Option<i64> {
+pub(crate) fn stop_ms(
+    event: &api::Event,
+    line: &api::GetInventoryResponse,
+    stop: usize,
+) -> Option<i64> {
     let minutes = line.stop_minutes.get(stop).or((stop == 0).then_some(&0))?;
     (event.starts_at_ms != 0).then(|| event.starts_at_ms + i64::from(*minutes) * 60_000)
 }
 
 /// Returns the event with the times of a hold's days, slots or departure, if it has any.
-pub fn at_held_time(sale: &Sale, hold: &api::GetHoldResponse) -> api::Event {
+pub(crate) fn at_held_time(sale: &Sale, hold: &api::GetHoldResponse) -> api::Event {
     let tickets = hold.tickets.iter().filter(|it| !it.is_undated);
     let times = Vec::from_iter(tickets.map(|ticket| {
         let entry = ticket.entry.unwrap_or_default();
@@ -58,11 +66,11 @@ pub fn at_held_time(sale: &Sale, hold: &api::GetHoldResponse) -> api::Event {
 }
 
 /// Returns the event with the times of these tickets.
-pub fn at_ticket_time(event: &api::Event, tickets: &[api::Ticket]) -> api::Event {
+pub(crate) fn at_ticket_time(event: &api::Event, tickets: &[api::Ticket]) -> api::Event {
     spanning(event, &ticket_times(tickets))
 }
 
-pub fn ticket_times(tickets: &[api::Ticket]) -> Vec<TicketTimes> {
+pub(crate) fn ticket_times(tickets: &[api::Ticket]) -> Vec<TicketTimes> {
     let dated = tickets.iter().filter(|it| !it.is_undated);
     Vec::from_iter(dated.map(|ticket| {
         let timed_ms = ticket.slot_starts_ms.max(ticket.departs_ms);
@@ -80,7 +88,7 @@ pub fn visits(event: &api::Event, times: &[TicketTimes]) -> Vec<Visit> {
 }
 
 /// Ends the visit of each trip at its arrival, if the line has a timetable.
-pub async fn extend_to_arrivals(
+pub(crate) async fn extend_to_arrivals(
     cx: &Context,
     event: &api::Event,
     visits: &mut [Visit],

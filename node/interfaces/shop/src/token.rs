@@ -55,7 +55,7 @@ impl Keys {
             .expect("a SHA-256 hash has 32 bytes")
     }
 
-    pub fn seal(&self, purpose: &str, value: &[u8], expires_at_ms: u64) -> String {
+    pub(crate) fn seal(&self, purpose: &str, value: &[u8], expires_at_ms: u64) -> String {
         self.encrypt(purpose, &[&expires_at_ms.to_be_bytes()[..], value].concat())
     }
 
@@ -65,7 +65,7 @@ impl Keys {
     }
 
     /// Returns whether a text has the form of a token, under whichever secret.
-    pub fn is_token(text: &str) -> bool {
+    pub(crate) fn is_token(text: &str) -> bool {
         let bytes = text
             .strip_suffix(VERSION)
             .and_then(|text| URL_SAFE_NO_PAD.decode(text).ok());
@@ -114,7 +114,7 @@ struct KnownToken {
 }
 
 impl RequestTokens {
-    pub fn seal<T: Serialize + ?Sized>(
+    pub(crate) fn seal<T: Serialize + ?Sized>(
         &mut self,
         keys: &Keys,
         purpose: &str,

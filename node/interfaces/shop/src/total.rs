@@ -16,7 +16,7 @@ use crate::sign_in;
 
 const QUOTE_TTL_S: u64 = 2;
 
-pub fn is_requested(cx: &Context) -> bool {
+pub(crate) fn is_requested(cx: &Context) -> bool {
     !cx.is_post() && cx.has("quote")
 }
 

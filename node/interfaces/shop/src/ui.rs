@@ -10,8 +10,9 @@ use onsale_locale::Memo;
 use onsale_proto::channel::v1 as api;
 use xxhash_rust::xxh3::xxh3_64;
 
-pub use self::field::{Field, checkbox, choice, select, stepper};
-pub use self::icons::icon;
+pub use self::field::{Field, choice, select};
+pub(crate) use self::field::{checkbox, stepper};
+pub(crate) use self::icons::icon;
 use crate::context::Context;
 use crate::format::zoned;
 use crate::language::Language;
@@ -59,7 +60,7 @@ pub fn badge(tone: Tone, text: impl Render) -> Markup {
 }
 
 /// Renders plain text, in which an empty line begins a paragraph.
-pub fn paragraphs(text: &str) -> Markup {
+pub(crate) fn paragraphs(text: &str) -> Markup {
     let lines: Vec<&str> = text.lines().map(str::trim_end).collect();
     let paragraphs = lines
         .split(|line| line.is_empty())
@@ -68,12 +69,12 @@ pub fn paragraphs(text: &str) -> Markup {
 }
 
 /// Stands in for a list that has nothing to show.
-pub fn empty_state(symbol: &str, title: &str, body: Markup) -> Markup {
+pub(crate) fn empty_state(symbol: &str, title: &str, body: Markup) -> Markup {
     html! { div.empty { span.status-mark { (icon(symbol)) } h2 { (title) } (body) } }
 }
 
 /// Embeds JSON in a `script` element. `<` is escaped, so that no string can close the element.
-pub fn json_script(kind: &str, id: &str, value: &impl serde::Serialize) -> Markup {
+pub(crate) fn json_script(kind: &str, id: &str, value: &impl serde::Serialize) -> Markup {
     let json = serde_json::to_string(value).expect("scripts get plain data");
     let json = json.replace('<', "\\u003c");
     html! { script type=(kind) id=(id) { (PreEscaped(json)) } }
@@ -93,7 +94,7 @@ pub fn poster(event: &api::Event, picture_url: Option<&str>) -> Markup {
 }
 
 /// Renders the month and day as decoration. The full date must be nearby.
-pub fn date_tile(cx: &Context, event: &api::Event) -> Markup {
+pub(crate) fn date_tile(cx: &Context, event: &api::Event) -> Markup {
     let start = zoned(event.starts_at_ms, &event.time_zone);
     html! {
         @if event.starts_at_ms != 0 {
@@ -103,7 +104,7 @@ pub fn date_tile(cx: &Context, event: &api::Event) -> Markup {
 }
 
 /// Names the event at the top of the pages of a purchase.
-pub fn event_header(cx: &Context, event: &api::Event) -> Markup {
+pub(crate) fn event_header(cx: &Context, event: &api::Event) -> Markup {
     let mut media = event.listing.iter().flat_map(|listing| &listing.media);
     let picture = media.find(|medium| {
         !medium.upload_id.is_empty()
@@ -123,7 +124,7 @@ pub fn event_header(cx: &Context, event: &api::Event) -> Markup {
 }
 
 /// Renders a picker's number of tickets, and their total if `is_quoted`. `static/total.js` fills it in.
-pub fn running_total(cx: &Context, tickets_max: u32, is_quoted: bool) -> Markup {
+pub(crate) fn running_total(cx: &Context, tickets_max: u32, is_quoted: bool) -> Markup {
     static COUNTS: LazyLock<Memo<(Language, u32), String>> = LazyLock::new(Memo::default);
     let counts = COUNTS.get((cx.language(), tickets_max), || {
         let mut counts = vec![cx.t("seats.none").to_owned()];

@@ -15,7 +15,7 @@ use prost::Message as _;
 use crate::error::Refusal;
 use crate::token::random;
 
-pub const REPORT_INTERVAL: Duration = Duration::from_secs(60);
+pub(crate) const REPORT_INTERVAL: Duration = Duration::from_secs(60);
 /// The most events with unreported counts. Visits to further ones are not counted.
 const EVENTS_MAX: usize = 20_000;
 /// The engine's limit.
@@ -100,7 +100,7 @@ impl Visits {
 }
 
 /// Returns what a request counts as if it succeeds.
-pub fn of_request(head: &Parts) -> Option<(u64, Stage)> {
+pub(crate) fn of_request(head: &Parts) -> Option<(u64, Stage)> {
     let visit = of_path(head.uri.path()).filter(|_| head.method == Method::GET)?;
     let text = |name: &str| head.headers.get(name).and_then(|it| it.to_str().ok());
     // Choosing a section or a day loads the picker again, and so does its script for a quote.

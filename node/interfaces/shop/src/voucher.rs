@@ -19,7 +19,7 @@ pub async fn quote(
 }
 
 /// Returns the key of the text that says why a gift card cannot pay.
-pub fn obstacle(card: &api::GiftCard) -> &'static str {
+pub(crate) fn obstacle(card: &api::GiftCard) -> &'static str {
     if card.is_blocked {
         "gift_card.blocked"
     } else if card.balance == 0 {

@@ -41,7 +41,7 @@ impl Recovery {
     }
 
     /// Fails if the last map in this file's backup shows that the cluster went on to another one.
-    pub fn ensure_latest(&self, last: &Map) -> anyhow::Result<()> {
+    pub(crate) fn ensure_latest(&self, last: &Map) -> anyhow::Result<()> {
         let own = &self.destination.settings;
         if let Some(next) = &last.backup
             && (&next.location, &next.endpoint) != (&own.location, &own.endpoint)
@@ -56,7 +56,7 @@ impl Recovery {
     }
 
     /// Writes the master key file. An existing one keeps its owner and mode, and its keys are saved beside it.
-    pub fn install_master_key(&self, path: &Path, data_dir: &Path) -> anyhow::Result<()> {
+    pub(crate) fn install_master_key(&self, path: &Path, data_dir: &Path) -> anyhow::Result<()> {
         let existed = path.exists();
         if existed {
             let copy = format!("{}.before-restore-{}", path.display(), now_ms());

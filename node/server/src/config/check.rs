@@ -9,7 +9,8 @@ use onsale_api::setting::invalid_setting;
 
 use super::{Config, Founder};
 
-pub use onsale_api::setting::{SettingError, check_address};
+pub use onsale_api::setting::SettingError;
+pub(crate) use onsale_api::setting::check_address;
 
 const NAME_MAX: usize = 20;
 /// An attacker who guesses a payment provider's secret can mark any order as paid.

@@ -42,7 +42,7 @@ impl Store {
         Certificate::parse(&self.read(&format!("{host}.pem"))?).ok()
     }
 
-    pub fn save_certificate(&self, host: &str, pem: &str) -> anyhow::Result<()> {
+    pub(crate) fn save_certificate(&self, host: &str, pem: &str) -> anyhow::Result<()> {
         self.write(&format!("{host}.pem"), pem)
     }
 
@@ -51,7 +51,7 @@ impl Store {
         serde_json::from_str(&text).unwrap_or_default()
     }
 
-    pub fn save_failures(&self, host: &str, failures: &Failures) -> anyhow::Result<()> {
+    pub(crate) fn save_failures(&self, host: &str, failures: &Failures) -> anyhow::Result<()> {
         self.write(&format!("{host}.json"), &serde_json::to_string(failures)?)
     }
 
@@ -99,7 +99,7 @@ impl Certificate {
     }
 
     /// Returns the time at which a third of the lifetime remains.
-    pub fn renew_at_s(&self) -> u64 {
+    pub(crate) fn renew_at_s(&self) -> u64 {
         let Range { start, end } = self.validity_s;
         end - end.saturating_sub(start) / 3
     }
@@ -126,7 +126,7 @@ impl Failures {
     }
 
     /// Returns when the next attempt may begin. A restart suggests a fix, so then only the CA's limits apply.
-    pub fn retry_at_s(&self, now_s: u64, is_restart: bool) -> u64 {
+    pub(crate) fn retry_at_s(&self, now_s: u64, is_restart: bool) -> u64 {
         // A failure in the future was recorded with a wrong clock.
         let Some(latest_s) = self.times_s.first().filter(|it| **it <= now_s) else {
             return 0;

@@ -47,12 +47,12 @@ pub fn seller(caller: &Operator) -> (PartnerId, ChannelId) {
 }
 
 /// Maps an error that follows a successful command, so that the caller retries with the same key.
-pub fn retry_with_same_key<E>(key: IdempotencyKey) -> impl Fn(E) -> Problem {
+pub(crate) fn retry_with_same_key<E>(key: IdempotencyKey) -> impl Fn(E) -> Problem {
     move |_| Problem::unknown_outcome().with("idempotency_key", id_text(key.0))
 }
 
 /// Like [`retry_with_same_key`], but keeps the error if the order no longer exists, because a retry could never succeed.
-pub fn retry_unless_gone(key: IdempotencyKey) -> impl Fn(Refusal) -> Problem {
+pub(crate) fn retry_unless_gone(key: IdempotencyKey) -> impl Fn(Refusal) -> Problem {
     let permanent = [Rejection::OrderCancelled, Rejection::UnknownOrder]
         .map(|reason| Problem::rejected(reason).reason);
     move |refusal| match refusal {
@@ -62,7 +62,7 @@ pub fn retry_unless_gone(key: IdempotencyKey) -> impl Fn(Refusal) -> Problem {
 }
 
 /// The result of a successful command, with the seats that it affected.
-pub struct Executed {
+pub(crate) struct Executed {
     pub applied: responses::Applied,
     pub seats: SeatRuns,
 }
@@ -90,7 +90,7 @@ impl Admin {
     }
 
     /// Like [`Admin::command`], but also returns the affected seats.
-    pub async fn command_with_seats(
+    pub(crate) async fn command_with_seats(
         &self,
         event_id: u64,
         key: IdempotencyKey,
@@ -140,7 +140,7 @@ impl Admin {
         Ok(self.with_places(released).await)
     }
 
-    pub async fn command_as(
+    pub(crate) async fn command_as(
         &self,
         (partner, channel): (PartnerId, ChannelId),
         event_id: u64,
@@ -216,7 +216,7 @@ impl Admin {
     }
 
     /// Runs a command that is already encoded.
-    pub async fn run_encoded(
+    pub(crate) async fn run_encoded(
         &self,
         event_id: u64,
         key: IdempotencyKey,

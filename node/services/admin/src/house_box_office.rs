@@ -30,7 +30,7 @@ impl Admin {
     }
 
     /// Adds the partner before its first sale, so that reports can name it.
-    pub async fn add_house_box_office(&self, caller: &Operator) -> Answer<()> {
+    pub(crate) async fn add_house_box_office(&self, caller: &Operator) -> Answer<()> {
         let cluster = &self.parts.cluster;
         if caller.sells_as == Some(SELLER) && !cluster.map().partners.contains_key(&SELLER.0.0) {
             self.change_map(Change::PutPartner(partner().to_proto()))

@@ -61,7 +61,8 @@ use tokio::sync::{Mutex, Semaphore, watch};
 use self::logging::Logs;
 
 pub use self::box_office::order_list::OrderScan;
-pub use self::commands::{Executed, retry_unless_gone, retry_with_same_key, seller, step};
+pub(crate) use self::commands::{retry_unless_gone, retry_with_same_key};
+pub use self::commands::{seller, step};
 pub use self::events::checklist::ShopLinks;
 pub use self::events::series::SourceEvent;
 pub use self::events::series::edits as series_edits;
@@ -73,9 +74,9 @@ pub use self::operations::audit::RecordedTreeHeads;
 pub use self::operations::backup::open_stored_backup;
 pub use self::operations::problems;
 pub use self::order_scope::Subject;
-pub use self::seats::with_seat_name;
+pub(crate) use self::seats::with_seat_name;
 pub use self::team::confirmation::with_credential;
-pub use self::type_erased::blocking;
+pub(crate) use self::type_erased::blocking;
 
 /// The parts of a node's configuration that the use cases read.
 pub struct Settings {

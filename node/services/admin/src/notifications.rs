@@ -21,5 +21,4 @@ mod undelivered;
 
 pub use self::dispatcher::Dispatcher;
 pub use self::links::{LinkTarget, OwnShop};
-pub use self::order_messages::Channels;
-pub use self::staff_email::StaffEmail;
+pub(crate) use self::staff_email::StaffEmail;

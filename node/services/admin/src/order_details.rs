@@ -120,7 +120,7 @@ impl WholeOrder {
     }
 
     /// Decrypts the holders' names. Returns whether there are any.
-    pub fn decrypt_holders(&mut self, decryptor: &Decryptor) -> Result<bool, Rejection> {
+    pub(crate) fn decrypt_holders(&mut self, decryptor: &Decryptor) -> Result<bool, Rejection> {
         for ticket in &mut self.tickets {
             ticket.listed.holder = decryptor.decrypt(ticket.holder.as_ref())?.name;
         }

@@ -23,14 +23,14 @@ pub enum Subject {
 }
 
 #[derive(Clone, Copy)]
-pub struct OrderScope {
+pub(crate) struct OrderScope {
     pub(crate) partner: PartnerId,
     /// `None` if each event's policy decides.
     all_orders: Option<bool>,
 }
 
 impl OrderScope {
-    pub fn is_confined(self, sale: &Sale) -> bool {
+    pub(crate) fn is_confined(self, sale: &Sale) -> bool {
         self.viewer().is_confined(sale)
     }
 
@@ -73,7 +73,7 @@ impl OrderScope {
 
 impl Admin {
     /// Returns `None` for roles whose permissions apply to all partners.
-    pub fn order_scope(&self, caller: &Operator) -> Option<OrderScope> {
+    pub(crate) fn order_scope(&self, caller: &Operator) -> Option<OrderScope> {
         caller.role.is_clerk().then(|| {
             let map = self.map();
             let key = map.keys.get(&caller.key_id);
@@ -107,7 +107,7 @@ impl Admin {
     }
 
     /// Returns the only partner whose orders the caller may list in an event or, without one, in every event.
-    pub async fn confined_to(
+    pub(crate) async fn confined_to(
         &self,
         scope: Option<OrderScope>,
         event_id: Option<u64>,

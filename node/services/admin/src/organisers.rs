@@ -15,17 +15,17 @@ use crate::Admin;
 use crate::commands::to_result;
 
 impl Admin {
-    pub fn organiser_client(&self) -> Organisers {
+    pub(crate) fn organiser_client(&self) -> Organisers {
         Organisers::new(self.router().clone(), self.parts.gateway.clone())
     }
 
     /// Returns the ID of an organiser's actor, after creating it if necessary.
-    pub async fn ensure_organiser(&self, name: &str) -> Answer<SaleId> {
+    pub(crate) async fn ensure_organiser(&self, name: &str) -> Answer<SaleId> {
         let id = self.organiser_client().ensure(name).await;
         Ok(id.map_err(unavailable)?)
     }
 
-    pub async fn run_for_organiser(
+    pub(crate) async fn run_for_organiser(
         &self,
         name: &str,
         key: IdempotencyKey,
@@ -36,7 +36,7 @@ impl Admin {
     }
 
     /// Runs a command on an event or an organiser.
-    pub fn run_for_actor(
+    pub(crate) fn run_for_actor(
         &self,
         id: u64,
         key: IdempotencyKey,
@@ -57,7 +57,7 @@ impl Admin {
     }
 
     /// Reads an organiser, including every acknowledged change.
-    pub async fn query_organiser<Q: NumberedQuery>(
+    pub(crate) async fn query_organiser<Q: NumberedQuery>(
         &self,
         name: &str,
         query: &Q,
@@ -68,7 +68,7 @@ impl Admin {
     }
 
     /// Returns the organisers that have an actor, as far as the caller may see them.
-    pub fn organisers_visible_to(&self, caller: &Operator) -> Vec<String> {
+    pub(crate) fn organisers_visible_to(&self, caller: &Operator) -> Vec<String> {
         let map = self.map();
         let names = map.organisers.values().map(|entry| &entry.organiser);
         names

@@ -46,7 +46,7 @@ impl Admin {
         }
     }
 
-    pub fn read_failed(&self, failure: ReadFailure) -> Refusal {
+    pub(crate) fn read_failed(&self, failure: ReadFailure) -> Refusal {
         match failure {
             ReadFailure::Frozen => Problem::new(
                 Reason::SaleFrozen,

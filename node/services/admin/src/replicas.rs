@@ -15,7 +15,7 @@ pub(crate) const PAGE_SIZE: u32 = 1_000;
 
 impl Admin {
     /// Returns this node's replica after proving that it leads, so that it has every acknowledged change.
-    pub async fn fresh_replica(&self, event_id: u64) -> Answer<SaleHandle> {
+    pub(crate) async fn fresh_replica(&self, event_id: u64) -> Answer<SaleHandle> {
         let replica = self.leading_replica(event_id)?;
         let proof = replica.read_barrier().await;
         proof.map_err(|failure| self.read_failed(failure))?;
@@ -41,7 +41,7 @@ impl Admin {
         self.read(&self.fresh_replica(event_id).await?, read).await
     }
 
-    pub async fn seat_names(&self, replica: &SaleHandle) -> Answer<Arc<SeatMap>> {
+    pub(crate) async fn seat_names(&self, replica: &SaleHandle) -> Answer<Arc<SeatMap>> {
         let layout = replica.layout().await;
         let layout = layout.map_err(|failure| self.read_failed(failure))?;
         let map = self.seat_name_cache.map(&layout);

@@ -85,7 +85,10 @@ impl Admin {
     }
 
     /// Adds the names of the affected seats to a command's result.
-    pub async fn with_places(&self, Executed { applied, seats }: Executed) -> responses::Applied {
+    pub(crate) async fn with_places(
+        &self,
+        Executed { applied, seats }: Executed,
+    ) -> responses::Applied {
         let sale = SaleId(applied.event_id);
         responses::Applied {
             places: truncate(self.places(sale, seats.as_slice()).await),
@@ -156,7 +159,7 @@ pub(crate) fn places(map: &SeatMap, runs: &[SeatRun]) -> Vec<responses::Place> {
 }
 
 /// Adds the printed name of the seat to an error that identifies one by its index.
-pub fn with_seat_name(problem: Problem, map: &SeatMap) -> Problem {
+pub(crate) fn with_seat_name(problem: Problem, map: &SeatMap) -> Problem {
     let metadata = &problem.in_the_way;
     let number = |name: &str| metadata.get(name)?.parse::<u32>().ok();
     let (Some(section), Some(first)) = (number("section"), number("seat")) else {

@@ -14,9 +14,9 @@ use serde::{Deserialize, Serialize};
 use crate::line::Line;
 use crate::log::CLUSTER;
 
-pub const FIRST_LINE: &str = "onsale audit export 1";
-pub const KEY_PREFIX: &str = "key ";
-pub const LOG_PREFIX: &str = "trail ";
+pub(crate) const FIRST_LINE: &str = "onsale audit export 1";
+pub(crate) const KEY_PREFIX: &str = "key ";
+pub(crate) const LOG_PREFIX: &str = "trail ";
 
 pub const CHECKPOINTS_PATH: &str = "/v1/audit/checkpoints";
 pub const LINES_PATH: &str = "/v1/audit/lines";

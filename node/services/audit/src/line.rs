@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 /// The outcome of a change that was carried out.
 pub const DONE: &str = "done";
 /// The outcome of a call that may or may not have taken effect.
-pub const UNKNOWN: &str = "unknown";
+pub(crate) const UNKNOWN: &str = "unknown";
 
 /// One record of an audit log: a change made by a user, a ledger posting or a tree head.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

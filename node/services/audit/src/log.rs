@@ -102,7 +102,7 @@ impl AuditLog {
             .collect()
     }
 
-    pub fn is_money(&self) -> bool {
+    pub(crate) fn is_money(&self) -> bool {
         matches!(self.records, Records::Money(..))
     }
 
@@ -168,7 +168,7 @@ pub enum Name {
 }
 
 /// Parses the name of a change log or a test ledger. Returns `None` for a real ledger.
-pub fn read_name(name: &str) -> Option<(u64, Name)> {
+pub(crate) fn read_name(name: &str) -> Option<(u64, Name)> {
     let parts: Vec<&str> = name.split('/').collect();
     let parsed = match parts[..] {
         ["event", _, "changes", created_ms] => Name::Changes {

@@ -83,7 +83,7 @@ impl Key {
     }
 
     /// Verifies that this key signed a checkpoint, and parses it.
-    pub fn open_checkpoint(&self, note: &str) -> Result<Checkpoint, NoteError> {
+    pub(crate) fn open_checkpoint(&self, note: &str) -> Result<Checkpoint, NoteError> {
         let mut lines = self.open(note)?.lines();
         let mut parse = || {
             Some(Checkpoint {
@@ -157,7 +157,7 @@ impl FromStr for Key {
 }
 
 /// Restores a note to its signed form after an editor or email program has changed its spaces or line endings.
-pub fn as_signed(saved: &str) -> String {
+pub(crate) fn as_signed(saved: &str) -> String {
     let lines = saved.trim().lines();
     lines.flat_map(|line| [line.trim(), "\n"]).collect()
 }

@@ -236,7 +236,7 @@ impl Role {
     }
 
     /// Returns whether this role may revoke keys of another. Organisers dismiss their staff, not their auditors.
-    pub fn may_dismiss(self, other: Role) -> bool {
+    pub(crate) fn may_dismiss(self, other: Role) -> bool {
         self == Role::Operator || (self.may(Right::ManageKeys) && other.needs_organiser())
     }
 

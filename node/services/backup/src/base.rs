@@ -16,7 +16,7 @@ use onsale_cluster::types::GroupId;
 use crate::Store;
 use crate::layout::{BaseSnapshot, Damage, Object};
 
-pub const PART_BYTES: usize = 16 << 20;
+pub(crate) const PART_BYTES: usize = 16 << 20;
 
 const NOT_READY: &str = "internal error: reading a snapshot did not finish immediately";
 

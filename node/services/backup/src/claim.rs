@@ -110,7 +110,7 @@ impl Claim {
     }
 
     /// Rewrites the claim if the store has lost it.
-    pub fn rewrite_if_missing(&self, store: &Store) -> anyhow::Result<()> {
+    pub(crate) fn rewrite_if_missing(&self, store: &Store) -> anyhow::Result<()> {
         store.put_if_absent(CLUSTER, self.0.clone())
     }
 
@@ -168,7 +168,7 @@ pub fn is_own(store: &Store, own: &BTreeSet<(NodeId, u64)>, term: Term) -> anyho
 }
 
 /// Returns whether a store has objects of any group.
-pub fn has_data(store: &Store) -> anyhow::Result<bool> {
+pub(crate) fn has_data(store: &Store) -> anyhow::Result<bool> {
     for dir in store.dirs()? {
         if group_of(&dir).is_some() && !store.list(&dir)?.is_empty() {
             return Ok(true);

@@ -38,7 +38,7 @@ const IMPORT_MARGIN_MS: u64 = 1_000;
 
 /// Settles the last states of all groups, before `carry_over::prepare`. The shortest log ends at `complete_ms`. Returns
 /// notes for the operator.
-pub fn settle_sales(
+pub(crate) fn settle_sales(
     backup: &Backup,
     complete_ms: u64,
     groups: &mut Groups,
@@ -97,7 +97,7 @@ pub fn resolve_sales(
 /// Ends the transactions that are in progress at a restore point. The running cluster would decide them at a
 /// later time, and in a race with `orders reinstate`. Runs after `carry_over::prepare`, whose recordings need the
 /// unchanged state.
-pub fn settle_restore_point(restore: &mut RestoreState) -> anyhow::Result<Vec<String>> {
+pub(crate) fn settle_restore_point(restore: &mut RestoreState) -> anyhow::Result<Vec<String>> {
     let (mut events, mut later) = (
         Events::new(&restore.groups),
         Events::new(&restore.later_groups),
@@ -179,7 +179,7 @@ fn keep_newest_copies(groups: &mut BTreeMap<GroupId, log::GroupSnapshot>) {
 
 /// Makes the map name the group that has each event, and ends all moves. A leader lifts any remaining fence. Runs after
 /// `carry_over::prepare`.
-pub fn settle_map(restore: &mut RestoreState) {
+pub(crate) fn settle_map(restore: &mut RestoreState) {
     for (group, state) in &restore.groups {
         for event in state.sales.iter().map(|sale| sale.sale_id) {
             let moved = moves_of(state, event);

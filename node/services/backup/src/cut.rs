@@ -79,7 +79,7 @@ pub struct LogFacts {
 }
 
 /// Returns the latest timestamp that a correct clock can have written, allowing five minutes of skew.
-pub fn horizon_ms() -> u64 {
+pub(crate) fn horizon_ms() -> u64 {
     crate::now_ms() + 300_000
 }
 
@@ -117,7 +117,11 @@ impl RestoreState {
 
     /// Finds the moved sales that one group's log shows leaving, but the other's does not yet show arriving. They would
     /// otherwise count as deleted. Their last state is taken from `complete_ms`, which all groups cover.
-    pub async fn find_moved(&mut self, backup: &Backup, complete_ms: u64) -> anyhow::Result<()> {
+    pub(crate) async fn find_moved(
+        &mut self,
+        backup: &Backup,
+        complete_ms: u64,
+    ) -> anyhow::Result<()> {
         let entries = self.later_map.actors();
         let entries = entries.filter(|entry| entry.state != SaleState::Reserved);
         let mut missing: BTreeSet<u64> = entries.map(|entry| entry.sale_id).collect();
@@ -205,7 +209,7 @@ impl RestoreState {
 
 impl LogFacts {
     /// Converts a real time that the log's clock jumped over into the provisional time that the clock showed then.
-    pub fn provisional_ms(&self, at_ms: u64) -> Option<u64> {
+    pub(crate) fn provisional_ms(&self, at_ms: u64) -> Option<u64> {
         let mut gaps = self.skipped.iter();
         let (since_ms, gap) =
             gaps.find(|(_, gap)| gap.contains(&at_ms) && gap.end <= horizon_ms())?;
@@ -328,7 +332,7 @@ impl LogFacts {
 }
 
 /// Visits the entries of all chunks that overlap a range of indexes, without replaying them and across holes.
-pub fn each_entry(
+pub(crate) fn each_entry(
     backup: &Backup,
     group: GroupId,
     range: Range<u64>,

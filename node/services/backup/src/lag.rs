@@ -17,7 +17,7 @@ struct Goal {
 }
 
 #[derive(Default)]
-pub struct LagTracker(BTreeMap<GroupId, Goal>);
+pub(crate) struct LagTracker(BTreeMap<GroupId, Goal>);
 
 impl LagTracker {
     /// Compares the store's heads with the earlier goals, and replaces those that are met. `committed` has 0 for a

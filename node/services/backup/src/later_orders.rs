@@ -21,7 +21,7 @@ use crate::reapply::{Choices, Recording, placeholder, rebuild_planes};
 use crate::rewind;
 
 /// Raises all events to the backup's last log level, which their later orders need.
-pub fn keep_log_level(restore: &mut RestoreState) -> anyhow::Result<()> {
+pub(crate) fn keep_log_level(restore: &mut RestoreState) -> anyhow::Result<()> {
     let level = restore.later_map.log_level();
     for group in restore
         .groups
@@ -45,7 +45,10 @@ pub fn keep_log_level(restore: &mut RestoreState) -> anyhow::Result<()> {
 }
 
 /// Adds the events that were created later and have orders: with their last settings, without orders, and not on sale.
-pub fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<String>) -> anyhow::Result<()> {
+pub(crate) fn add_later_events(
+    restore: &mut RestoreState,
+    notes: &mut Vec<String>,
+) -> anyhow::Result<()> {
     let existing = restore.groups.values().flat_map(|state| &state.sales);
     let mut existing: BTreeSet<u64> = existing.map(|sale| sale.sale_id).collect();
     for (group, later) in &restore.later_groups {
@@ -84,7 +87,10 @@ pub fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<String>) -> 
 
 /// Resets the events that left test mode later to their last settings, without orders. Their test tickets would
 /// otherwise be valid instead of the real ones.
-pub fn keep_events_live(restore: &mut RestoreState, notes: &mut Vec<String>) -> anyhow::Result<()> {
+pub(crate) fn keep_events_live(
+    restore: &mut RestoreState,
+    notes: &mut Vec<String>,
+) -> anyhow::Result<()> {
     for group in restore.groups.values_mut() {
         let level = onsale_cluster::level::from_proto(group.log_level.as_ref())?;
         for stored in &mut group.sales {
@@ -168,7 +174,7 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
 }
 
 /// Returns the season tickets that are being bought at the restore point.
-pub fn seasons_in_flight(
+pub(crate) fn seasons_in_flight(
     groups: &BTreeMap<GroupId, log::GroupSnapshot>,
 ) -> anyhow::Result<BTreeSet<u128>> {
     let mut orders = BTreeSet::new();
@@ -187,7 +193,7 @@ pub fn seasons_in_flight(
 
 /// Returns for each event the season tickets that another event may still complete, because their purchase or their
 /// payment is open.
-pub fn awaited_seasons(
+pub(crate) fn awaited_seasons(
     groups: &BTreeMap<GroupId, log::GroupSnapshot>,
 ) -> anyhow::Result<BTreeMap<u64, BTreeSet<u128>>> {
     let mut awaited = BTreeMap::<u64, BTreeSet<u128>>::new();
@@ -219,7 +225,7 @@ pub fn awaited_seasons(
 /// Prepares an event for season tickets that may reach it before it is reinstated, which a pause does not prevent. Their
 /// parts take their recorded state, and placeholders reserve the numbers of later orders. `placed_ms` has the time of
 /// every order in the backup.
-pub fn prepare_for_seasons(
+pub(crate) fn prepare_for_seasons(
     state: &mut SaleState,
     recording: &Recording,
     orders: &BTreeSet<u128>,
@@ -271,7 +277,7 @@ fn merge_only(state: &mut SaleState, recording: &Recording, orders: &BTreeSet<u1
 }
 
 /// Adds a second sale group if there is only one, because a recording is installed by moving the event.
-pub fn ensure_two_groups(restore: &mut RestoreState) {
+pub(crate) fn ensure_two_groups(restore: &mut RestoreState) {
     if let [only] = Vec::from_iter(restore.map.groups.keys().copied())[..] {
         restore
             .map

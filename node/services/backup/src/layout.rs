@@ -29,12 +29,12 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 pub const CLUSTER: &str = "cluster";
 pub const NODES: &str = "nodes";
-pub const HEADS: &str = "heads";
-pub const DRILL: &str = "drill";
-pub const REPAIRS: &str = "repairs";
-pub const DIVERGED: &str = "diverged";
-pub const UPLOADS: &str = "uploads";
-pub const PROBES: &str = "probes";
+pub(crate) const HEADS: &str = "heads";
+pub(crate) const DRILL: &str = "drill";
+pub(crate) const REPAIRS: &str = "repairs";
+pub(crate) const DIVERGED: &str = "diverged";
+pub(crate) const UPLOADS: &str = "uploads";
+pub(crate) const PROBES: &str = "probes";
 
 const MAGIC: &[u8; 8] = b"ONSALEB1";
 const HEADER_BYTES: usize = 16;
@@ -128,11 +128,11 @@ impl Object {
 }
 
 /// Returns a name that sorts before the chunks from an index on, and before all marks and snapshots.
-pub fn before_chunk(first: u64) -> String {
+pub(crate) fn before_chunk(first: u64) -> String {
     format!("log-{first:020}")
 }
 
-pub fn group_dir(group: GroupId) -> String {
+pub(crate) fn group_dir(group: GroupId) -> String {
     format!("group-{group}")
 }
 

@@ -75,7 +75,7 @@ pub use self::probe::ProbeFailure;
 pub use self::reader::{Backup, Snapshot};
 pub use self::shipping::Shipping;
 pub use self::store::Store;
-pub use self::target::ensure_complete;
+pub(crate) use self::target::ensure_complete;
 
 pub fn now_ms() -> u64 {
     SystemWallClock.now_ms()

@@ -29,7 +29,7 @@ fn name_of(sale: &Sale) -> anyhow::Result<&str> {
 }
 
 /// Adds the organisers that were created after the restore point, empty. `rewind` then gives them what a restore keeps.
-pub fn add_later(restore: &mut RestoreState) -> anyhow::Result<()> {
+pub(crate) fn add_later(restore: &mut RestoreState) -> anyhow::Result<()> {
     let mut existing = BTreeSet::from_iter(stored_in(&restore.groups).map(|(_, it)| it.sale_id));
     let (map, level) = (&restore.map, restore.later_map.log_level());
     for (group, stored) in

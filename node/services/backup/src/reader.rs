@@ -156,7 +156,8 @@ impl Backup {
     }
 
     /// Returns the state that `entries` follow, or `None` if they start at the beginning of the log.
-    pub fn oldest_snapshot(&self, group: GroupId) -> anyhow::Result<Option<Snapshot>> {
+    #[cfg(test)]
+    pub(crate) fn oldest_snapshot(&self, group: GroupId) -> anyhow::Result<Option<Snapshot>> {
         self.snapshot(group, &self.oldest(group)?)
     }
 

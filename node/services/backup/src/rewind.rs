@@ -34,7 +34,7 @@ use crate::now_ms;
 const AWAITING: &str = "[Paused by a restore until `onsale ctl orders reinstate`] ";
 
 /// Compares an event at the restore point with its last state.
-pub fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mut UndoneChanges) {
+pub(crate) fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mut UndoneChanges) {
     let opens_by_itself = opens_by_itself(state);
     let SaleState {
         // Undone, and listed by `extensions::rewind`.
@@ -459,7 +459,7 @@ pub fn stop_sales(event: u64, state: &mut SaleState, map: &mut Map) -> Option<St
 }
 
 /// Keeps the seats of later orders from being sold again. `resume_reinstated` ends this pause.
-pub fn pause_until_reinstated(state: &mut SaleState) {
+pub(crate) fn pause_until_reinstated(state: &mut SaleState) {
     if state.phase == Phase::Open || opens_by_itself(state) {
         state.phase = Phase::Paused;
         state.note.insert_str(0, AWAITING);
@@ -467,7 +467,7 @@ pub fn pause_until_reinstated(state: &mut SaleState) {
 }
 
 /// Ends the pause of `pause_until_reinstated`, and returns whether there was one.
-pub fn resume_reinstated(state: &mut SaleState) -> bool {
+pub(crate) fn resume_reinstated(state: &mut SaleState) -> bool {
     let Some(note) = state.note.strip_prefix(AWAITING) else {
         return false;
     };
@@ -481,7 +481,7 @@ pub fn resume_reinstated(state: &mut SaleState) -> bool {
 
 /// Undoes the later records of the cluster's audit log, because they contain tree heads of events' records that are
 /// undone too. Keeps the key that signs checkpoints.
-pub fn rewind_audit_log(
+pub(crate) fn rewind_audit_log(
     audit: &mut RootAuditLog,
     last: &RootAuditLog,
     notes: &mut Vec<String>,

@@ -89,7 +89,7 @@ impl Scratch {
 }
 
 /// Makes the unchanged chapters of an event's new state share their bytes with the old one, which is in a file.
-pub fn share_unchanged(mut new: SaleSnapshot, old: &SaleSnapshot) -> SaleSnapshot {
+pub(crate) fn share_unchanged(mut new: SaleSnapshot, old: &SaleSnapshot) -> SaleSnapshot {
     for chapter in &mut new.chapters {
         if let Some(same) = old.chapters.iter().find(|it| **it == *chapter) {
             chapter.body = same.body.clone();

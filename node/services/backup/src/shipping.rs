@@ -206,7 +206,7 @@ impl Shared {
 
     /// Checks that the store is still the claimed one, and that no forced takeover has begun since. Everything that the
     /// node read from its logs before this call then belongs to the store's history.
-    pub fn verify_claim(&self, claim: &Claim) -> anyhow::Result<()> {
+    pub(crate) fn verify_claim(&self, claim: &Claim) -> anyhow::Result<()> {
         if self.is_diverged.load(Ordering::Acquire) {
             return Err(diverged(&self.store));
         }
@@ -248,25 +248,25 @@ impl Shared {
 
     /// Records how far a group is shipped, for the next head. `proved_at` is the monotonic time of the mark's
     /// `as_of_ms`.
-    pub fn set_mark(&self, mark: BackupMark, proved_at: Option<Instant>) {
+    pub(crate) fn set_mark(&self, mark: BackupMark, proved_at: Option<Instant>) {
         lock(&self.shipped).insert(mark.group_id, (mark, proved_at));
     }
 
     /// Permanently stops all nodes from writing to the store. This is persisted, because the log entries that show the
     /// divergence may be purged later.
-    pub fn mark_diverged(&self, reason: String) -> anyhow::Error {
+    pub(crate) fn mark_diverged(&self, reason: String) -> anyhow::Error {
         let result = self.store.put(layout::DIVERGED, reason.clone().into());
         self.is_diverged.store(true, Ordering::Release);
         let error = result.err().unwrap_or_else(|| diverged(&self.store));
         error.context(reason)
     }
 
-    pub fn request_snapshot(&self, group: GroupId) {
+    pub(crate) fn request_snapshot(&self, group: GroupId) {
         lock(&self.repairs).insert(group);
     }
 
     /// Returns whether a new snapshot of a group was asked for since the last call.
-    pub fn take_snapshot_request(&self, group: GroupId) -> bool {
+    pub(crate) fn take_snapshot_request(&self, group: GroupId) -> bool {
         lock(&self.repairs).remove(&group)
     }
 

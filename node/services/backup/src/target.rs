@@ -23,7 +23,7 @@ const UNFINISHED: &str = "restoring";
 const PARTS: [&str; 3] = [onsale_cluster::uploads::DIRECTORY, "snapshots", "log"];
 
 /// The file that lists the nodes to promote when they join.
-pub const REJOINING: &str = "rejoining";
+pub(crate) const REJOINING: &str = "rejoining";
 
 /// The copy of the map's encrypted backup settings, for commands that cannot read the map.
 pub const SETTINGS_COPY: &str = "backup-settings";
@@ -65,7 +65,7 @@ pub struct Target {
 }
 
 /// Refuses a directory whose restore has not finished.
-pub fn ensure_complete(dir: &Path) -> anyhow::Result<()> {
+pub(crate) fn ensure_complete(dir: &Path) -> anyhow::Result<()> {
     ensure!(
         !dir.join(UNFINISHED).exists(),
         "a restore into {} is running or was interrupted. Wait for it, or empty the directory and restore again. \
@@ -143,7 +143,7 @@ impl Target {
     }
 
     /// Writes the pictures, which is the first step. Returns a note for each one that is lost.
-    pub fn write_uploads(&self, store: &Store, map: &Map) -> anyhow::Result<Vec<String>> {
+    pub(crate) fn write_uploads(&self, store: &Store, map: &Map) -> anyhow::Result<Vec<String>> {
         let unfinished = self.dir.join(UNFINISHED);
         // An interrupted restore may have left parts behind.
         for part in fs::read_dir(&unfinished)? {

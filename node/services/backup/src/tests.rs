@@ -12,7 +12,7 @@ mod day;
 mod hall_move;
 mod latest;
 mod merging;
-pub mod mock_store;
+pub(crate) mod mock_store;
 mod premature;
 mod probe;
 mod resolver;

@@ -23,7 +23,7 @@ use crate::{Backup, Item, Store};
 /// The file of an entry that was backed up within this time cannot have been deleted yet.
 const PROMPT_MS: u64 = 15_000;
 
-pub fn object_name(id: &str) -> String {
+pub(crate) fn object_name(id: &str) -> String {
     format!("{UPLOADS}/{id}")
 }
 
@@ -46,7 +46,7 @@ pub fn read(store: &Store, upload: &PutUpload) -> anyhow::Result<Bytes> {
 }
 
 /// Returns the files that an entry of the root group adds.
-pub fn added_by(entry: &Committed) -> Vec<PutUpload> {
+pub(crate) fn added_by(entry: &Committed) -> Vec<PutUpload> {
     let entry = MapEntry::decode(entry.payload.clone()).unwrap_or_default();
     let added = entry.changes.into_iter().filter_map(|it| match it.change? {
         Change::PutUpload(put) | Change::MoveUploadToFile(put) => Some(put),
@@ -117,7 +117,7 @@ pub fn verify(backup: &Backup) -> anyhow::Result<Vec<String>> {
 }
 
 /// Asks the cluster to write the pictures again that `verify` has described.
-pub fn request_repairs(store: &Store, descriptions: &[String]) -> anyhow::Result<()> {
+pub(crate) fn request_repairs(store: &Store, descriptions: &[String]) -> anyhow::Result<()> {
     for description in descriptions {
         let name = description.split(' ').next().unwrap_or_default();
         if let Some((UPLOADS, id)) = name.split_once('/') {
@@ -128,7 +128,7 @@ pub fn request_repairs(store: &Store, descriptions: &[String]) -> anyhow::Result
 }
 
 /// Deletes the pictures that are neither current nor listed by a restore point, and returns their number.
-pub fn prune(store: &Store, is_current: impl Fn(&str) -> bool) -> anyhow::Result<usize> {
+pub(crate) fn prune(store: &Store, is_current: impl Fn(&str) -> bool) -> anyhow::Result<usize> {
     let mut unused = list(store, UPLOADS)?;
     unused.retain(|id| !is_current(id));
     if unused.is_empty() {

@@ -75,7 +75,7 @@ pub fn iter_packed(packed: &[u8]) -> impl Iterator<Item = PackedAnswer<'_>> {
 }
 
 /// Packs the same failure for every call. Also returns the number of answers.
-pub fn pack_failures(
+pub(crate) fn pack_failures(
     call_ids: &CallIds,
     reason: FailureReason,
     retry_after_ms: u32,
@@ -88,7 +88,7 @@ pub fn pack_failures(
 }
 
 /// Packs an "outcome unknown" answer for every call. Also returns the number of answers.
-pub fn pack_unknown(call_ids: &CallIds) -> (Bytes, u32) {
+pub(crate) fn pack_unknown(call_ids: &CallIds) -> (Bytes, u32) {
     let mut packed = Vec::with_capacity(call_ids.len() * HEADER_LEN);
     for call_id in call_ids.iter() {
         answer::put_unknown(call_id, &mut packed);

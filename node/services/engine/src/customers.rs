@@ -120,7 +120,7 @@ fn belongs_to(map: &Map, event: SaleId, organiser: &str) -> bool {
 /// Returns the contacts of the other addresses that staff have merged with this one.
 ///
 /// The address of a duplicate may be a stranger's, so it leads to the others only for staff.
-pub async fn merged_contacts(
+pub(crate) async fn merged_contacts(
     router: &dyn Router,
     organiser: &str,
     address: &str,
@@ -155,7 +155,7 @@ pub async fn merged_contacts(
 
 /// Follows an erasure in these actors: removes the keys that have no contact left, and adds the organisers' files to
 /// those that must be scrubbed.
-pub async fn scrub(
+pub(crate) async fn scrub(
     router: &dyn Router,
     actors: Vec<u64>,
     indexes: &mut Indexes,

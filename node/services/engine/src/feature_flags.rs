@@ -102,7 +102,7 @@ pub struct FeatureFlags {
 impl FeatureFlags {
     /// Returns whether any flag is active. Without flags, this check is their only cost on the hot path.
     #[inline]
-    pub fn is_any(&self) -> bool {
+    pub(crate) fn is_any(&self) -> bool {
         self.is_any.load(Ordering::Relaxed)
     }
 

@@ -17,7 +17,8 @@ mod work;
 #[cfg(test)]
 mod backtest;
 
-pub use self::curve::{Curve, SOLD_OUT, Sample};
+pub(crate) use self::curve::SOLD_OUT;
+pub use self::curve::{Curve, Sample};
 pub use self::metrics::ForecastMetrics;
 pub use self::pace::RecentRateForecaster;
 pub use self::smoothing::Smoothing;

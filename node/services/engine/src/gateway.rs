@@ -165,7 +165,7 @@ impl Gateway {
     }
 
     /// Returns and resets the checkout statistics.
-    pub fn take_checkouts(&self) -> Checkouts {
+    pub(crate) fn take_checkouts(&self) -> Checkouts {
         self.inner.checkouts.take()
     }
 

@@ -110,7 +110,7 @@ impl Violations {
     }
 
     /// Reads an opaque key of up to 16 bytes, padded with zeros.
-    pub fn padded_key(&mut self, field: &str, bytes: &[u8]) -> u128 {
+    pub(crate) fn padded_key(&mut self, field: &str, bytes: &[u8]) -> u128 {
         let mut padded = [0; 16];
         match padded.get_mut(..bytes.len()) {
             Some(front) => front.copy_from_slice(bytes),

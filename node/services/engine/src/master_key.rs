@@ -51,7 +51,7 @@ pub fn second_factor_context(key_id: &str) -> String {
     format!("second factor\n{key_id}")
 }
 
-pub fn webhook_context(id: &str) -> String {
+pub(crate) fn webhook_context(id: &str) -> String {
     format!("webhook\n{id}")
 }
 

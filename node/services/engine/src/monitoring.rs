@@ -14,7 +14,8 @@ mod stalls;
 pub mod usage;
 
 pub use self::certificates::Certificates;
-pub use self::channels::{CHANNELS_MAX, OTHER_CHANNELS};
+pub use self::channels::CHANNELS_MAX;
+pub(crate) use self::channels::OTHER_CHANNELS;
 pub use self::health::Health;
 pub use self::metrics::LeaderMetrics;
 pub use self::process::Process;

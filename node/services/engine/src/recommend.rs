@@ -14,7 +14,7 @@ use sha2::{Digest as _, Sha256};
 use tokio::sync::Mutex;
 use tokio::time::Instant;
 
-pub use self::co_purchase::CoPurchases;
+pub(crate) use self::co_purchase::CoPurchases;
 pub use self::shared::AlsoBought;
 
 const MODEL_TTL: Duration = Duration::from_secs(300);
@@ -45,7 +45,7 @@ pub struct Recommendation {
 }
 
 /// Learns from purchases, and recommends related events.
-pub trait Recommender: Send {
+pub(crate) trait Recommender: Send {
     fn learn(&mut self, buyer: Pseudonym, event: SaleId);
     /// Returns up to `limit` events, best first.
     fn recommend(&self, event: SaleId, limit: usize) -> Vec<Recommendation>;

@@ -40,7 +40,7 @@ impl Throttle {
     }
 
     /// Undoes one admission that was not used.
-    pub fn give_back(&mut self) {
+    pub(crate) fn give_back(&mut self) {
         self.allowed = self.allowed.saturating_sub(1);
     }
 

@@ -25,7 +25,7 @@ mod visit;
 
 pub use self::config::TraceConfig;
 pub use self::context::{STATE_HEADER, TRACE_HEADER};
-pub use self::lines::{LOG_TARGET, LogSink};
+pub use self::lines::LOG_TARGET;
 pub use self::metrics::TraceMetrics;
 pub use self::span::{Kind, Sink, Span, TracePart, Value};
 pub use self::tracer::call::leg::AttemptSpan;

@@ -106,7 +106,12 @@ impl WaitTimes {
 
     /// Returns the expected wait of a visitor who joins now, behind everyone else, as in the slowest lane. Returns
     /// `None` if the room is not admitting, or its rate is unknown.
-    pub fn newcomer_wait_ms(&self, sale: SaleId, now: Instant, room: &RoomView) -> Option<u64> {
+    pub(crate) fn newcomer_wait_ms(
+        &self,
+        sale: SaleId,
+        now: Instant,
+        room: &RoomView,
+    ) -> Option<u64> {
         let flow = self.flow(sale, now, room.census.released);
         let is_sold_out = room.free == 0 && room.held == 0;
         if !room.is_admitting() || room.is_paused || is_sold_out {

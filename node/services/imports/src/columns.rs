@@ -189,7 +189,7 @@ impl Columns {
     }
 
     /// Returns whether any column says that a row is not valid. Fails if none does, and one leaves doubt.
-    pub fn is_skipped(&self, row: &Row<'_>) -> Result<bool, RowError> {
+    pub(crate) fn is_skipped(&self, row: &Row<'_>) -> Result<bool, RowError> {
         let meanings = || {
             self.statuses
                 .iter()
@@ -256,7 +256,7 @@ impl Columns {
     }
 
     /// Reports a heading such as "Balance (CZK)" or "Price (cents)", whose amounts are not in the event's currency.
-    pub fn check_unit(&self, field: &str, own: &Currency, report: &mut ImportReport) {
+    pub(crate) fn check_unit(&self, field: &str, own: &Currency, report: &mut ImportReport) {
         let heading = self.heading_of(field);
         let is_unit = |word: &&str| {
             onsale_units::currency::exponent(word).is_some()
@@ -293,12 +293,12 @@ impl Columns {
     }
 
     /// Returns the meaning that a person has given to a row's value.
-    pub fn chosen_meaning(&self, row: &Row<'_>, field: &str) -> Option<&str> {
+    pub(crate) fn chosen_meaning(&self, row: &Row<'_>, field: &str) -> Option<&str> {
         self.mapping
             .meaning(self.table.column(field)?, unless_blank(row.text(field)))
     }
 
-    pub fn heading_of(&self, field: &str) -> &str {
+    pub(crate) fn heading_of(&self, field: &str) -> &str {
         let heading = self
             .table
             .column(field)

@@ -97,7 +97,7 @@ impl SeatIndex {
     }
 
     /// Resolves places as Onsale exports them, such as `Stalls/A/1-4, Floor: 2 standing`. A standing place has seat 0.
-    pub fn find_exported(&self, map: &SeatMap, text: &str) -> Option<Vec<SeatRef>> {
+    pub(crate) fn find_exported(&self, map: &SeatMap, text: &str) -> Option<Vec<SeatRef>> {
         let resolve = |name: &str| {
             if let Some(standing) = name.strip_suffix(" standing") {
                 let (section, count) = standing.rsplit_once(": ")?;

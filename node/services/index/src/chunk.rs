@@ -28,7 +28,7 @@ impl ChunkKind {
     pub const ALL: [ChunkKind; 3] = [ChunkKind::Orders, ChunkKind::Released, ChunkKind::Expired];
 
     /// Returns `None` for a live hold, which is not stored in a chunk.
-    pub fn from_state(state: RowState) -> Option<ChunkKind> {
+    pub(crate) fn from_state(state: RowState) -> Option<ChunkKind> {
         match state {
             RowState::Held => None,
             RowState::Released => Some(ChunkKind::Released),

@@ -40,7 +40,9 @@ pub use query::{Kind, Page, Query, QueryError};
 pub use row::{Row, RowState};
 pub use sled_store::SledOpener;
 pub use source::{SaleActors, Source};
-pub use store::{Batch, IndexStore, MemoryStore, Opener, StoreError};
+#[cfg(test)]
+pub(crate) use store::MemoryStore;
+pub use store::{Batch, IndexStore, Opener, StoreError};
 pub use worker::Worker;
 
 /// The interval between reads of the change feed. A hold that is placed and confirmed within it is written once.

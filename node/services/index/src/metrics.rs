@@ -115,7 +115,8 @@ impl IndexMetrics {
     }
 
     /// Returns the number of rebuilds with this cause, for tests and the demo's report.
-    pub fn rebuilds(&self, cause: Cause) -> u64 {
+    #[cfg(test)]
+    pub(crate) fn rebuilds(&self, cause: Cause) -> u64 {
         self.rebuilds.with_label_values(&[cause.label()]).get()
     }
 }

@@ -99,7 +99,7 @@ impl Rebuild {
         Ok(Progress::Done(written))
     }
 
-    pub fn sale_exists(&self) -> bool {
+    pub(crate) fn sale_exists(&self) -> bool {
         self.revision.is_some()
     }
 }

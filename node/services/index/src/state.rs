@@ -104,16 +104,16 @@ impl IndexState {
         }))
     }
 
-    pub fn watermark(&self, sale: SaleId) -> Option<Watermark> {
+    pub(crate) fn watermark(&self, sale: SaleId) -> Option<Watermark> {
         self.watermarks.get(&sale.0).copied()
     }
 
-    pub fn indexed_sales(&self) -> impl Iterator<Item = u64> {
+    pub(crate) fn indexed_sales(&self) -> impl Iterator<Item = u64> {
         self.watermarks.keys().copied()
     }
 
     /// Hides a sale from searches until it has been rebuilt.
-    pub fn invalidate(&mut self, sale: SaleId) {
+    pub(crate) fn invalidate(&mut self, sale: SaleId) {
         if self.watermarks.remove(&sale.0).is_some() {
             self.invalidated.push(sale);
             self.schedule_sweep();
@@ -132,7 +132,7 @@ impl IndexState {
     }
 
     /// Applies later cancellations and partial refunds to a stored row.
-    pub fn amend(&self, row: &mut Row) -> Result<(), StoreError> {
+    pub(crate) fn amend(&self, row: &mut Row) -> Result<(), StoreError> {
         let watermark = self.watermark(row.sale);
         let cancellations = watermark.map_or(0, |it| it.cancellations);
         // Skip both store lookups unless this is an order, and some stored order of its sale has changed.
@@ -177,7 +177,7 @@ impl IndexState {
     }
 
     /// Invalidates a sale, and returns the epoch for its new rows.
-    pub fn begin_rebuild(&mut self, sale: SaleId) -> Result<u32, StoreError> {
+    pub(crate) fn begin_rebuild(&mut self, sale: SaleId) -> Result<u32, StoreError> {
         self.invalidate(sale);
         let epoch = self.next_epoch;
         self.next_epoch = self.next_epoch.wrapping_add(1);
@@ -218,7 +218,11 @@ impl IndexState {
     }
 
     /// Stores the sale's watermark, which makes it searchable.
-    pub fn finish_rebuild(&mut self, sale: SaleId, watermark: Watermark) -> Result<(), StoreError> {
+    pub(crate) fn finish_rebuild(
+        &mut self,
+        sale: SaleId,
+        watermark: Watermark,
+    ) -> Result<(), StoreError> {
         let mut batch = Batch::default();
         batch.put(keys::watermark(sale.0), watermark.encode());
         self.watermarks.insert(sale.0, watermark);

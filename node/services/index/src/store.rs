@@ -1,7 +1,10 @@
-//! The key-value store interface of the index, and an in-memory implementation for tests.
+//! The key-value store interface of the index.
 
-use std::collections::BTreeMap;
-use std::ops::Bound;
+#[cfg(test)]
+mod memory;
+
+#[cfg(test)]
+pub(crate) use self::memory::MemoryStore;
 
 /// Writes that are applied atomically. The last write to a key wins.
 #[derive(Clone, Debug, Default)]
@@ -45,50 +48,4 @@ pub trait Opener: Send {
     fn open(&mut self) -> Result<Box<dyn IndexStore>, StoreError>;
     /// Deletes the store and opens an empty one. The caller must have dropped the old store.
     fn renew(&mut self) -> Result<Box<dyn IndexStore>, StoreError>;
-}
-
-#[derive(Clone, Debug, Default)]
-pub struct MemoryStore {
-    map: BTreeMap<Vec<u8>, Vec<u8>>,
-}
-
-impl IndexStore for MemoryStore {
-    fn get(&self, key: &[u8]) -> Result<Option<Vec<u8>>, StoreError> {
-        Ok(self.map.get(key).cloned())
-    }
-
-    fn apply(&mut self, batch: Batch) -> Result<(), StoreError> {
-        for (key, value) in batch.writes {
-            match value {
-                Some(value) => self.map.insert(key, value),
-                None => self.map.remove(&key),
-            };
-        }
-        Ok(())
-    }
-
-    fn scan(&self, from: &[u8], end: Option<&[u8]>, visit: Visitor<'_>) -> Result<(), StoreError> {
-        if end.is_some_and(|end| end <= from) {
-            return Ok(());
-        }
-        let end = end.map_or(Bound::Unbounded, Bound::Excluded);
-        let range = self.map.range::<[u8], _>((Bound::Included(from), end));
-        for (key, value) in range {
-            if !visit(key, value) {
-                break;
-            }
-        }
-        Ok(())
-    }
-}
-
-/// Opens an empty store every time.
-impl Opener for MemoryStore {
-    fn open(&mut self) -> Result<Box<dyn IndexStore>, StoreError> {
-        Ok(Box::new(MemoryStore::default()))
-    }
-
-    fn renew(&mut self) -> Result<Box<dyn IndexStore>, StoreError> {
-        self.open()
-    }
 }

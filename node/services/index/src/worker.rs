@@ -106,7 +106,7 @@ impl Backoff {
 
     /// Records that the sale was invalidated at `tick`. The next backoff doubles if less than twice this one has passed
     /// since the rebuild: for a rebuild that ended at tick 100 with a backoff of 20, before tick 140.
-    pub fn on_invalidation(&mut self, tick: u64) {
+    pub(crate) fn on_invalidation(&mut self, tick: u64) {
         self.should_double = tick < self.until + self.ticks;
     }
 }

@@ -138,7 +138,7 @@ impl EventFacts {
     }
 
     /// Returns a seat's row index, which is `None` in a standing area, and its category.
-    pub fn row_and_category(&self, place: SeatRef) -> (Option<usize>, u32) {
+    pub(crate) fn row_and_category(&self, place: SeatRef) -> (Option<usize>, u32) {
         let Some(section) = self.map.sections.get(usize::from(place.section)) else {
             return (None, 0);
         };
@@ -288,7 +288,7 @@ impl OrderFacts {
         self.scans[at].1.iter().find(|scan| !scan.is_exit)
     }
 
-    pub fn type_of(&self, ticket: &TicketFacts) -> &str {
+    pub(crate) fn type_of(&self, ticket: &TicketFacts) -> &str {
         let kind = || {
             let types = &self.priced.as_ref()?.price_list.list.types;
             types.get(usize::from(ticket.kind?))

@@ -206,7 +206,7 @@ impl Totals {
         add_cells(&self.columns, sums, row);
     }
 
-    pub fn by_currency(&self) -> Vec<Row> {
+    pub(crate) fn by_currency(&self) -> Vec<Row> {
         let priced = self.sums.iter().filter(|(code, _)| !code.is_empty());
         priced.map(|(_, sums)| sums.clone()).collect()
     }

@@ -34,7 +34,7 @@ pub struct Stats {
 }
 
 impl Stats {
-    pub fn set_counts(&mut self, tally: &Tally) {
+    pub(crate) fn set_counts(&mut self, tally: &Tally) {
         self.ops = tally.ops.get();
         self.refused = tally.refused.get();
         self.failed = tally.failed.get();

@@ -115,7 +115,7 @@ impl Report {
         }
     }
 
-    pub fn set_overload(&mut self, overloaded: Report) {
+    pub(crate) fn set_overload(&mut self, overloaded: Report) {
         self.overload = Some(Overload {
             concurrency: overloaded.concurrency,
             ops_per_s: overloaded.ops_per_s,

@@ -34,7 +34,7 @@ pub struct Connection {
     pub calls: usize,
 }
 
-pub async fn prepare(local: &LocalCluster, args: &Args) -> anyhow::Result<Fixture> {
+pub(crate) async fn prepare(local: &LocalCluster, args: &Args) -> anyhow::Result<Fixture> {
     let api = local.api();
     let workload = args.workload;
     let (key, events) = {
@@ -65,7 +65,7 @@ pub async fn prepare(local: &LocalCluster, args: &Args) -> anyhow::Result<Fixtur
 
 impl Fixture {
     /// Distributes the requested concurrency over connections.
-    pub fn plan_connections(&mut self, args: &Args) {
+    pub(crate) fn plan_connections(&mut self, args: &Args) {
         let calls = args.concurrency() as usize;
         self.connections = if args.spread {
             spread(&self.addresses, self.leaders.len(), args.sessions(), calls)

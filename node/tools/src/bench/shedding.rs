@@ -25,7 +25,7 @@ const CLASSES: [&str; 6] = [
 ];
 
 #[derive(Default)]
-pub struct Probes {
+pub(crate) struct Probes {
     rounds: u32,
     /// For each class, the number of probes that were shed and the time of the first.
     shed: [(u32, Option<Duration>); CLASSES.len()],

@@ -34,19 +34,19 @@ impl Stock {
     }
 
     /// Creates a stock without a limit, for measuring rejections after a sell-out.
-    pub fn endless() -> Stock {
+    pub(crate) fn endless() -> Stock {
         Stock::new(u64::MAX)
     }
 
     /// Creates a stock that is sold in rounds. No operation starts before `next_round`.
-    pub fn in_rounds(per_round: u64) -> Stock {
+    pub(crate) fn in_rounds(per_round: u64) -> Stock {
         let stock = Stock::new(per_round);
         stock.limit.set(0);
         stock.reset_pending.set(true);
         stock
     }
 
-    pub fn next_round(&self) {
+    pub(crate) fn next_round(&self) {
         self.limit.set(self.started.get() + self.capacity);
         self.more.notify_waiters();
     }
@@ -83,7 +83,7 @@ impl Stock {
 
     /// Records a completed reset. Operations below `done_below` had finished when it was requested, so their seats are
     /// available again. Later operations are assumed to still occupy their seats.
-    pub fn on_reset(&self, done_below: u64) {
+    pub(crate) fn on_reset(&self, done_below: u64) {
         self.limit.set(done_below + self.capacity);
         self.reset_pending.set(false);
         self.more.notify_waiters();

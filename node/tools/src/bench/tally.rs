@@ -39,11 +39,11 @@ impl Tally {
         })
     }
 
-    pub fn set_measuring(&self, on: bool) {
+    pub(crate) fn set_measuring(&self, on: bool) {
         self.measuring.set(on);
     }
 
-    pub fn record_op(&self, latency: Duration) {
+    pub(crate) fn record_op(&self, latency: Duration) {
         if self.measuring.get() {
             self.ops.set(self.ops.get() + 1);
             let micros = latency.as_micros() as u64;
@@ -51,7 +51,7 @@ impl Tally {
         }
     }
 
-    pub fn record_refusal(&self, reason: u16) {
+    pub(crate) fn record_refusal(&self, reason: u16) {
         self.refused_ever.set(self.refused_ever.get() + 1);
         if self.measuring.get() {
             self.refused.set(self.refused.get() + 1);
@@ -59,7 +59,7 @@ impl Tally {
         }
     }
 
-    pub fn refusals_ever(&self) -> u64 {
+    pub(crate) fn refusals_ever(&self) -> u64 {
         self.refused_ever.get()
     }
 
@@ -67,11 +67,11 @@ impl Tally {
         self.reasons.borrow().clone().into_iter().collect()
     }
 
-    pub fn record_failure(&self) {
+    pub(crate) fn record_failure(&self) {
         self.increment(&self.failed);
     }
 
-    pub fn record_unknown(&self) {
+    pub(crate) fn record_unknown(&self) {
         self.increment(&self.unknown);
     }
 
@@ -85,7 +85,7 @@ impl Tally {
         self.latency.borrow().value_at_quantile(quantile) as f64 / 1000.0
     }
 
-    pub fn latency_max_ms(&self) -> f64 {
+    pub(crate) fn latency_max_ms(&self) -> f64 {
         self.latency.borrow().max() as f64 / 1000.0
     }
 }

@@ -22,7 +22,8 @@ use crate::load::connect::Bearer;
 use crate::load::keys::IdGenerator;
 use crate::load::unary::{self, Sales, Verdict};
 
-pub use self::minimal::{CALLS_MAX, MinimalClient};
+pub(crate) use self::minimal::CALLS_MAX;
+pub use self::minimal::MinimalClient;
 
 const RETRY_DELAY: Duration = Duration::from_millis(2);
 

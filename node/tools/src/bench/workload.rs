@@ -107,7 +107,7 @@ impl Workload {
     }
 
     /// Returns how many operations are guaranteed to find seats between two resets of an event.
-    pub fn operations_per_opening(self) -> u64 {
+    pub(crate) fn operations_per_opening(self) -> u64 {
         let (sections, seats) = self.sections();
         let seats = u64::from(sections * seats);
         match self {
@@ -118,7 +118,7 @@ impl Workload {
     }
 
     /// Returns the concurrency at which half of the seats are in flight. Above it, resets would fall behind.
-    pub fn concurrency_max(self) -> u32 {
+    pub(crate) fn concurrency_max(self) -> u32 {
         (self.operations_per_opening() * self.events() as u64 / 2) as u32
     }
 

@@ -12,7 +12,7 @@ use rand::{RngExt as _, SeedableRng as _};
 use super::setting::Setting;
 
 /// How long the lobby is open.
-pub const LOBBY_MS: u64 = 1_800_000;
+pub(crate) const LOBBY_MS: u64 = 1_800_000;
 /// Half of the fans arrive within this time before the opening.
 const LAST_MINUTES_MS: u64 = 180_000;
 /// A sample of party sizes, with a mean of 2.5.
@@ -105,7 +105,7 @@ impl Crowd {
     }
 
     /// Returns the touts' share of all real persons: fans with their parties, resellers and bought identities.
-    pub fn touts_share_of_persons(&self) -> f64 {
+    pub(crate) fn touts_share_of_persons(&self) -> f64 {
         let party = f64::from(PARTIES.iter().sum::<u8>()) / PARTIES.len() as f64;
         let touts = f64::from(self.identities + self.resellers);
         touts / (touts + f64::from(self.fans) * party)

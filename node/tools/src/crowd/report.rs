@@ -37,7 +37,7 @@ pub struct Row {
 
 impl Tally {
     /// Returns the share of the sold tickets that touts got.
-    pub fn touts_share(&self) -> f64 {
+    pub(crate) fn touts_share(&self) -> f64 {
         TOUTS.iter().map(|kind| self.share(*kind)).sum()
     }
 
@@ -45,7 +45,7 @@ impl Tally {
         ratio(self.tickets[kind as usize], self.tickets.iter().sum())
     }
 
-    pub fn fan_share(&self, count: u64) -> f64 {
+    pub(crate) fn fan_share(&self, count: u64) -> f64 {
         ratio(count, self.regulars.total + self.newcomers.total)
     }
 }

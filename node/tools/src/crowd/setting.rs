@@ -8,7 +8,7 @@ use onsale_domain::waiting_room::LaneRules;
 /// The class that a node assigns to visitors whose address or device joins far too often.
 pub const SLOW: u8 = 255;
 /// The class that shops give to customers who have been to an event before.
-pub const REGULAR: u8 = 1;
+pub(crate) const REGULAR: u8 = 1;
 
 #[derive(Clone, Copy, Debug)]
 pub struct Setting {

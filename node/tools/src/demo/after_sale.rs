@@ -99,7 +99,7 @@ pub async fn run(
 }
 
 /// Scans each code concurrently on two nodes. A valid code must be admitted exactly once, and a void one never.
-pub async fn scan_twice(
+pub(crate) async fn scan_twice(
     local: &LocalCluster,
     event: u64,
     codes: Vec<(String, bool)>,

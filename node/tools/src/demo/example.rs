@@ -62,7 +62,7 @@ impl Files {
 
     /// Returns the policy for the demo: all batches but the last are on sale, the gates are open, and tickets can be
     /// returned at any time.
-    pub fn demo_policy(&self, opens_in: Duration) -> String {
+    pub(crate) fn demo_policy(&self, opens_in: Duration) -> String {
         let mut policy = self.policy.clone();
         policy.remove("returns");
         // A batch without a `from` time is on sale immediately.

@@ -85,7 +85,7 @@ impl Kills {
     }
 
     /// Returns the number of places sold at which buyers must currently pause.
-    pub fn pause_threshold(&self) -> u64 {
+    pub(crate) fn pause_threshold(&self) -> u64 {
         match self.state {
             State::Waiting => self.plan.pause_at(self.done, self.for_sale),
             // A kill is not over until its node has recovered.

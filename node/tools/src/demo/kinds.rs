@@ -122,7 +122,7 @@ impl TicketKinds {
     }
 
     /// Returns the sections of passes and add-ons, which do not count towards a sell-out.
-    pub fn uncounted_sections(&self) -> BTreeSet<u16> {
+    pub(crate) fn uncounted_sections(&self) -> BTreeSet<u16> {
         let sections = self.passes.keys().chain(self.add_ons.keys());
         sections.copied().collect()
     }
@@ -168,7 +168,7 @@ impl TicketKinds {
     }
 
     /// Returns the seats that must be bought together with this one, such as its whole table.
-    pub fn seats_sold_with(&self, section: u16, seat: u32) -> Vec<(u16, u32)> {
+    pub(crate) fn seats_sold_with(&self, section: u16, seat: u32) -> Vec<(u16, u32)> {
         let seats = u32::from(self.tables.get(&section).copied().unwrap_or(1));
         let first = seat / seats * seats;
         (first..first + seats).map(|seat| (section, seat)).collect()
@@ -245,7 +245,7 @@ impl TicketKinds {
     }
 
     /// Returns a copy of the replica with one place for each ticket. Orders with incomplete tickets are unchanged.
-    pub fn by_tickets(&self, replica: &Replica, with_add_ons: bool) -> Replica {
+    pub(crate) fn by_tickets(&self, replica: &Replica, with_add_ons: bool) -> Replica {
         let by_tickets = |order: &StoredOrder| {
             let Some(tickets) = self.tickets(&order.seats) else {
                 return order.clone();

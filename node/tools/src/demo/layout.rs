@@ -75,13 +75,13 @@ impl Layout {
             .sum()
     }
 
-    pub fn has_accessible(&self) -> bool {
+    pub(crate) fn has_accessible(&self) -> bool {
         self.sections
             .iter()
             .any(|area| area.seats.iter().any(|seat| seat.accessible))
     }
 
-    pub fn are_adjacent(&self, runs: &[Run]) -> bool {
+    pub(crate) fn are_adjacent(&self, runs: &[Run]) -> bool {
         let mut seats: Vec<(u16, u32)> = runs
             .iter()
             .flat_map(|run| (0..u32::from(run.count)).map(|n| (run.section, run.first + n)))
@@ -201,7 +201,7 @@ pub struct SectionView {
 }
 
 impl SectionView {
-    pub fn is_free(&self, seat: u32) -> bool {
+    pub(crate) fn is_free(&self, seat: u32) -> bool {
         let byte = self.taken.get(seat as usize / 8).copied().unwrap_or(0);
         seat < self.seats && byte >> (seat % 8) & 1 == 0
     }

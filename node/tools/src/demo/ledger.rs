@@ -95,7 +95,7 @@ impl BuyerRecord {
 
 impl Stats {
     /// Records a hold. `latency` is measured from the buyer's first attempt.
-    pub fn record_hold(&mut self, latency: Duration, now: Instant) {
+    pub(crate) fn record_hold(&mut self, latency: Duration, now: Instant) {
         self.holds += 1;
         let micros = latency.as_micros() as u64;
         self.hold_us.saturating_record(micros.max(1));
@@ -123,12 +123,12 @@ impl Stats {
         self.last_acknowledged = Some(now);
     }
 
-    pub fn last_acknowledged(&self) -> Option<Instant> {
+    pub(crate) fn last_acknowledged(&self) -> Option<Instant> {
         self.last_acknowledged
     }
 
     /// Starts measuring pauses, from the last acknowledged write. Call it when a node is killed.
-    pub fn start_measuring_pauses(&mut self, now: Instant) {
+    pub(crate) fn start_measuring_pauses(&mut self, now: Instant) {
         self.gap = Some(Gap {
             last: self.last_acknowledged.unwrap_or(now),
             longest: Duration::ZERO,

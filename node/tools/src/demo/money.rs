@@ -49,7 +49,7 @@ pub fn list(categories: &[String]) -> String {
 }
 
 /// Formats cents as euros.
-pub fn euros(amount: i64) -> String {
+pub(crate) fn euros(amount: i64) -> String {
     format!("{}.{:02}", amount / 100, amount % 100)
 }
 

@@ -173,7 +173,7 @@ impl Observer {
         Ok(())
     }
 
-    pub fn has_default_port(&self) -> bool {
+    pub(crate) fn has_default_port(&self) -> bool {
         self.address.ends_with(&format!(":{PORT}"))
     }
 }

@@ -62,7 +62,7 @@ pub struct Offer {
 
 impl Party {
     /// Derives the party from a visitor's ID, so that it is the same at joining and at buying.
-    pub fn for_visitor(offer: &Offer, visitor: &Id) -> Party {
+    pub(crate) fn for_visitor(offer: &Offer, visitor: &Id) -> Party {
         let seed = u128::from_be_bytes(*visitor) as u64;
         Party::random(offer, &mut StdRng::seed_from_u64(seed))
     }
@@ -134,7 +134,7 @@ fn random_preference(offer: &Offer, rng: &mut StdRng) -> Preference {
     }
 }
 
-pub fn mean_size() -> f64 {
+pub(crate) fn mean_size() -> f64 {
     let people: u32 = (1..)
         .zip(SIZES)
         .map(|(size, share): (u32, u32)| size * share)
@@ -143,7 +143,7 @@ pub fn mean_size() -> f64 {
 }
 
 /// Returns the share of parties that pay.
-pub fn paying_share() -> f64 {
+pub(crate) fn paying_share() -> f64 {
     1.0 - f64::from(ABANDON_PER_MILLE) / 1000.0
 }
 

@@ -50,7 +50,7 @@ pub struct Admitted {
 }
 
 /// Returns how long the lobby stays open.
-pub fn lobby_time(visitors: u64) -> Duration {
+pub(crate) fn lobby_time(visitors: u64) -> Duration {
     LOBBY_MIN + Duration::from_millis(visitors * 1000 / JOINS_PER_S)
 }
 

@@ -47,7 +47,7 @@ pub struct Report {
 }
 
 /// The results of the financial audit.
-pub struct Revenue {
+pub(crate) struct Revenue {
     pub after_sale: AfterSale,
     pub takings: PaymentAudit,
     /// The expected revenue, in minor units.
@@ -118,7 +118,7 @@ pub struct Summary {
 }
 
 impl Report {
-    pub fn with_revenue(mut self, audit: Revenue) -> Report {
+    pub(crate) fn with_revenue(mut self, audit: Revenue) -> Report {
         let Revenue {
             takings,
             revenue,
@@ -513,7 +513,7 @@ fn reason_text(reason: u16) -> &'static str {
 }
 
 /// Formats 12345 as `12,345`.
-pub fn format_count(number: u64) -> String {
+pub(crate) fn format_count(number: u64) -> String {
     let digits = number.to_string();
     let mut text = String::with_capacity(digits.len() + digits.len() / 3);
     for (index, digit) in digits.chars().enumerate() {

@@ -67,7 +67,7 @@ const THINK_TIME_S: f64 = 1.0;
 /// The lowest admission rate, which applies to small venues.
 const PER_S_MIN: f64 = 20.0;
 /// The share of the provider's webhooks that are duplicated, delayed or dropped.
-pub const WEBHOOK_FAULTS: f64 = 0.05;
+pub(crate) const WEBHOOK_FAULTS: f64 = 0.05;
 const STEP: Duration = Duration::from_millis(100);
 /// The demo fails if no write is acknowledged for this long.
 const STALL_TIMEOUT: Duration = Duration::from_secs(100);
@@ -77,7 +77,7 @@ const SESSION_VISITORS_OF_10: u64 = 7;
 const OVERBOOKING: f64 = 1.25;
 
 impl Scenario {
-    pub async fn prepare(
+    pub(crate) async fn prepare(
         mut settings: Settings,
         args: &Args,
         venue: &Venue,

@@ -42,7 +42,7 @@ pub async fn watch(
 }
 
 /// Fetches the current availability. The `uncounted` sections are treated as empty.
-pub async fn fetch_view(
+pub(crate) async fn fetch_view(
     client: &Client,
     event: u64,
     uncounted: &BTreeSet<u16>,

@@ -91,7 +91,7 @@ impl Adapter {
         })
     }
 
-    pub fn update_stats(&self) {
+    pub(crate) fn update_stats(&self) {
         let now = self.client.as_ref().map(Client::stats).unwrap_or_default();
         let (stats, counted) = (&self.stats, &self.counted);
         for (total, counted, now) in [

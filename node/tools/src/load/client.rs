@@ -43,7 +43,7 @@ impl RetryStats {
 
 /// The transport that a client uses.
 #[derive(Clone)]
-pub enum ClientTransport {
+pub(crate) enum ClientTransport {
     /// All calls share one stream.
     Session(Sessions),
     /// Each call is a separate gRPC request.

@@ -6,7 +6,7 @@ use onsale_cluster::components::Io;
 use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::net::TcpStream;
 
-pub const GZIP: &str = "accept-encoding: gzip\r\n";
+pub(crate) const GZIP: &str = "accept-encoding: gzip\r\n";
 
 pub struct Connection {
     stream: Box<dyn Io>,

@@ -122,7 +122,14 @@ impl Writer {
     }
 
     /// Writes a hold of one specific seat without allocating a `Line`.
-    pub fn place_seat(&mut self, head: CallHeader, hold: &Id, buyer: &Id, section: u16, seat: u32) {
+    pub(crate) fn place_seat(
+        &mut self,
+        head: CallHeader,
+        hold: &Id,
+        buyer: &Id,
+        section: u16,
+        seat: u32,
+    ) {
         self.record(head, PLACE_HOLD, |out| {
             write_hold_prefix(out, hold, buyer, DEFAULT_TTL, 1);
             out.push(LINE_SEATS);

@@ -26,7 +26,7 @@ pub fn parse(reason: &str, metadata: &Metadata) -> Option<Rejected> {
 }
 
 /// Like [`parse`], but `a` and `b` are those of a packed result in `session.proto`.
-pub fn parse_as_packed(reason: &str, metadata: &Metadata) -> Option<Rejected> {
+pub(crate) fn parse_as_packed(reason: &str, metadata: &Metadata) -> Option<Rejected> {
     let rejected = parse(reason, metadata)?;
     let text = |name: &str| metadata.get(name).map_or("", String::as_str);
     // A rejection without values still has the names of its details, in order.

@@ -125,7 +125,7 @@ impl Process {
     }
 
     /// Returns the highest resident memory since the process started.
-    pub fn peak_bytes(&self) -> io::Result<u64> {
+    pub(crate) fn peak_bytes(&self) -> io::Result<u64> {
         let status = std::fs::read_to_string(format!("/proc/{}/status", self.child.id()))?;
         let mut words = status
             .split_whitespace()
@@ -143,7 +143,7 @@ impl Drop for Process {
     }
 }
 
-pub fn own_cpu() -> io::Result<Duration> {
+pub(crate) fn own_cpu() -> io::Result<Duration> {
     let mut usage = std::mem::MaybeUninit::<libc::rusage>::zeroed();
     // SAFETY: getrusage fills the struct it is given; an all-zero one is valid too.
     let usage = unsafe {

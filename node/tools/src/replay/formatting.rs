@@ -43,7 +43,7 @@ pub fn percent(part: u64, whole: u64) -> String {
     format!("{:.1} %", part as f64 * 100.0 / whole.max(1) as f64)
 }
 
-pub fn short_list(items: impl ExactSizeIterator<Item = String>) -> String {
+pub(crate) fn short_list(items: impl ExactSizeIterator<Item = String>) -> String {
     let more = items.len().saturating_sub(LISTED_MAX);
     let first = items.take(LISTED_MAX).collect::<Vec<_>>().join(", ");
     match more {
@@ -53,6 +53,6 @@ pub fn short_list(items: impl ExactSizeIterator<Item = String>) -> String {
 }
 
 /// Replaces control characters, which a terminal would interpret.
-pub fn printable(text: &str) -> String {
+pub(crate) fn printable(text: &str) -> String {
     onsale_units::text::safe_line(text).into_owned()
 }

@@ -27,7 +27,7 @@ pub fn hold_of(command: &Command<'_>) -> Option<HoldId> {
 }
 
 /// Returns the order that a command creates or refers to.
-pub fn order_of(command: &Command<'_>) -> Option<OrderId> {
+pub(crate) fn order_of(command: &Command<'_>) -> Option<OrderId> {
     match command {
         Command::ConfirmHold { order, .. }
         | Command::StartPayment { order, .. }
@@ -73,7 +73,7 @@ pub fn order_of(command: &Command<'_>) -> Option<OrderId> {
 }
 
 /// Builds a request that has no partner and no idempotency key.
-pub fn internal_request(command: Command<'_>) -> Request<'_> {
+pub(crate) fn internal_request(command: Command<'_>) -> Request<'_> {
     Request {
         partner: PartnerId(0),
         channel: ChannelId(0),
@@ -84,6 +84,6 @@ pub fn internal_request(command: Command<'_>) -> Request<'_> {
 }
 
 /// Builds the request that only advances a sale's clock.
-pub fn expire_holds() -> Request<'static> {
+pub(crate) fn expire_holds() -> Request<'static> {
     internal_request(Command::ExpireHolds)
 }

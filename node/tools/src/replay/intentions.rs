@@ -126,7 +126,7 @@ pub struct Shortage {
 
 impl Intentions {
     /// Returns whether a request for `tickets` at `at_ms` would have been rejected without a log entry.
-    pub fn was_unlogged_refusal(&self, at_ms: u64, tickets: u32) -> bool {
+    pub(crate) fn was_unlogged_refusal(&self, at_ms: u64, tickets: u32) -> bool {
         let count = self.shortages.partition_point(|it| it.from_ms <= at_ms);
         let last = self.shortages[..count].last();
         last.is_some_and(|last| at_ms < last.until_ms && last.free < tickets)

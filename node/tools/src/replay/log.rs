@@ -28,7 +28,7 @@ pub struct SaleLog {
 
 impl SaleLog {
     /// Returns the venue and the packed seat map of the last revision, which have every seat that was ever sold.
-    pub fn last_plan(&self) -> (Venue, Bytes) {
+    pub(crate) fn last_plan(&self) -> (Venue, Bytes) {
         let mut scratch = Scratch::default();
         for line in self.lines.iter().rev() {
             if let Some(Command::Service(service)) = line.request(&mut scratch).map(|it| it.command)
@@ -188,7 +188,7 @@ impl Extractor {
     }
 
     /// Records that a digest of the group was verified. Returns whether it covers the sale.
-    pub fn note_digest(&mut self) -> bool {
+    pub(crate) fn note_digest(&mut self) -> bool {
         if let Some(segment) = self.current() {
             segment.digests += 1;
             segment.commands_checked = segment.commands;
@@ -270,5 +270,5 @@ impl Extractor {
     }
 }
 
-pub const FROZEN: &str =
+pub(crate) const FROZEN: &str =
     "its sale was frozen by an internal error, which a replay cannot reproduce";

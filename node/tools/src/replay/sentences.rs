@@ -89,7 +89,7 @@ fn real_summary(study: &Study, real: &Metrics) -> Vec<String> {
 }
 
 /// Describes how closely the model reproduces the real sale when no setting is changed.
-pub fn model_accuracy(study: &Study) -> Vec<String> {
+pub(crate) fn model_accuracy(study: &Study) -> Vec<String> {
     let mut lines = Vec::new();
     if study.scenarios.len() > 1 {
         lines.push(

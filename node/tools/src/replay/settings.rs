@@ -15,7 +15,7 @@ use super::real::RealSale;
 use super::source::Source;
 
 /// The maximum number of scenarios, not counting the real sale.
-pub const SCENARIOS_MAX: usize = 5;
+pub(crate) const SCENARIOS_MAX: usize = 5;
 const PATIENCE_MS: u64 = 900_000;
 const TIME_MAX_S: u64 = 30 * 86_400;
 
@@ -179,7 +179,7 @@ impl Settings {
         self.patience_ms.map_or(PATIENCE_MS, u64::from)
     }
 
-    pub fn changes_rules(&self) -> bool {
+    pub(crate) fn changes_rules(&self) -> bool {
         self.hold_ttl_ms.is_some() || !self.caps.is_empty() || !self.floors.is_empty()
     }
 

@@ -87,7 +87,7 @@ fn choose(map: &Map, wanted: Option<u64>) -> anyhow::Result<&SaleEntry> {
 }
 
 /// Assembles an event's log from all its groups. `open` returns a group's initial snapshot, if any, and its log.
-pub fn assemble<Items: Iterator<Item = anyhow::Result<Item>>>(
+pub(crate) fn assemble<Items: Iterator<Item = anyhow::Result<Item>>>(
     event: &SaleEntry,
     groups: Vec<GroupId>,
     open: impl Fn(GroupId) -> anyhow::Result<(Option<Bytes>, Items)>,

@@ -144,13 +144,13 @@ impl Study {
         Ok(())
     }
 
-    pub fn channel_name(&self, channel: u16) -> String {
+    pub(crate) fn channel_name(&self, channel: u16) -> String {
         let name = self.channels.get(&channel).cloned();
         name.unwrap_or_else(|| format!("Channel {channel}"))
     }
 
     /// Returns the channels that had any activity in any scenario.
-    pub fn active_channels(&self) -> Vec<u16> {
+    pub(crate) fn active_channels(&self) -> Vec<u16> {
         let maps = self.scenarios.iter().map(|it| &it.result.metrics.channels);
         let mut channels: Vec<u16> = maps.flat_map(|all| all.keys().copied()).collect();
         channels.sort_unstable();

@@ -13,7 +13,7 @@ pub struct Row {
 }
 
 /// Returns a column's short name: "Real", and then A, B, C for the scenarios.
-pub fn column_label(column: usize) -> String {
+pub(crate) fn column_label(column: usize) -> String {
     match column {
         0 => "Real".to_owned(),
         _ => char::from(b'A' + column as u8 - 1).to_string(),

@@ -70,7 +70,7 @@ pub struct ChannelMetrics {
 
 impl Metrics {
     /// Returns the metrics without the people who are only assumed to have been turned away.
-    pub fn logged(&self) -> Metrics {
+    pub(crate) fn logged(&self) -> Metrics {
         let mut logged = self.clone();
         logged.turned_away_otherwise = 0;
         for metrics in logged.channels.values_mut().chain([&mut logged.all]) {
@@ -201,13 +201,13 @@ impl Tally {
         Some(reached.at_ms.saturating_sub(self.opened_ms?))
     }
 
-    pub fn on_join(&mut self, sale: &Sale, person: usize, channel: ChannelId) {
+    pub(crate) fn on_join(&mut self, sale: &Sale, person: usize, channel: ChannelId) {
         self.metrics.visitors += 1;
         let state = self.person(person);
         (state.channel, state.arrived_ms) = (channel, Some(sale.now_ms()));
     }
 
-    pub fn on_admit(&mut self, person: usize, now_ms: u64) {
+    pub(crate) fn on_admit(&mut self, person: usize, now_ms: u64) {
         self.metrics.let_in += 1;
         let state = *self.person(person);
         let since_ms = state.arrived_ms.max(self.opened_ms).unwrap_or(now_ms);
@@ -215,7 +215,7 @@ impl Tally {
     }
 
     /// Records the outcome of a person's request for seats.
-    pub fn on_request(
+    pub(crate) fn on_request(
         &mut self,
         sale: &Sale,
         person: usize,
@@ -243,7 +243,7 @@ impl Tally {
     }
 
     /// Records that a hold's buyer tried to pay.
-    pub fn on_payment(&mut self, hold: HoldId) {
+    pub(crate) fn on_payment(&mut self, hold: HoldId) {
         if self.is_lost(hold) {
             let state = self.holds.entry(hold).or_default();
             self.metrics.too_late_to_pay +=
@@ -252,20 +252,20 @@ impl Tally {
     }
 
     /// Marks a hold as assumed, because the log does not show whether it would have been paid.
-    pub fn assume(&mut self, hold: HoldId) {
+    pub(crate) fn assume(&mut self, hold: HoldId) {
         self.assumed.insert(hold);
     }
 
-    pub fn has_expired(&self, hold: HoldId) -> bool {
+    pub(crate) fn has_expired(&self, hold: HoldId) -> bool {
         self.holds.get(&hold).is_some_and(|state| state.has_expired)
     }
 
-    pub fn is_ordered(&self, hold: HoldId) -> bool {
+    pub(crate) fn is_ordered(&self, hold: HoldId) -> bool {
         self.holds.get(&hold).is_some_and(|state| state.is_ordered)
     }
 
     /// Returns whether a hold has expired, and no late payment has turned it into an order.
-    pub fn is_lost(&self, hold: HoldId) -> bool {
+    pub(crate) fn is_lost(&self, hold: HoldId) -> bool {
         self.has_expired(hold) && !self.is_ordered(hold)
     }
 

@@ -33,7 +33,7 @@ use super::settings::Settings;
 use super::tally::{SaleResult, Tally};
 
 /// Admission stops this long after the end of the log.
-pub const OVERTIME_MS: u64 = 24 * 3_600_000;
+pub(crate) const OVERTIME_MS: u64 = 24 * 3_600_000;
 
 /// The inputs that all scenarios share.
 pub struct Inputs<'a> {

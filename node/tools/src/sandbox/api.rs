@@ -160,7 +160,7 @@ pub async fn switches(request: HttpRequest, sandbox: Data<Sandbox>) -> HttpRespo
     }
 }
 
-pub async fn set_switches(
+pub(crate) async fn set_switches(
     request: HttpRequest,
     sandbox: Data<Sandbox>,
     switches: Json<Switches>,

@@ -196,7 +196,7 @@ impl Ledger {
         Some(status.clone())
     }
 
-    pub fn fail_pending_refunds(&mut self, payment: &str) -> PaymentStatus {
+    pub(crate) fn fail_pending_refunds(&mut self, payment: &str) -> PaymentStatus {
         if let Some(status) = self.payments.get_mut(payment) {
             let refunds = status.charges.iter_mut().flat_map(|it| &mut it.refunds);
             let pending = refunds.filter(|refund| refund.state == RefundState::Pending);
@@ -206,7 +206,7 @@ impl Ledger {
     }
 
     /// Decides at random how the next webhook is delivered.
-    pub fn next_delivery(&mut self) -> Delivery {
+    pub(crate) fn next_delivery(&mut self) -> Delivery {
         if self.switches.is_down {
             return Delivery::Lost;
         }

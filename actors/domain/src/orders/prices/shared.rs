@@ -27,7 +27,7 @@ pub(crate) struct SharedChanges {
 
 impl SharedOffers {
     #[inline]
-    pub fn note_use(&mut self, price: &Price, list: &List) {
+    pub(crate) fn note_use(&mut self, price: &Price, list: &List) {
         for Terms { target, .. } in &self.terms {
             let entered = price.codes.counted().filter(|it| it.target == *target);
             self.changes.codes.extend(entered.map(|it| it.code.clone()));
@@ -35,7 +35,7 @@ impl SharedOffers {
         }
     }
 
-    pub fn note_hold(&mut self, hold: HoldId) {
+    pub(crate) fn note_hold(&mut self, hold: HoldId) {
         if !self.terms.is_empty() {
             self.changes.holds.push(hold);
         }

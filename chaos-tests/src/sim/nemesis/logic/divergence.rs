@@ -18,7 +18,7 @@ use crate::sim::simulator::Simulator;
 /// for a few gossip rounds after the next digest.
 const DETECTION_TIMEOUT: Duration = Duration::from_secs(10);
 
-pub struct Divergence {
+pub(crate) struct Divergence {
     node: NodeId,
     sale: u64,
     group: GroupId,
@@ -55,7 +55,7 @@ impl Phase {
 }
 
 impl Divergence {
-    pub fn is_undetected(&self) -> bool {
+    pub(crate) fn is_undetected(&self) -> bool {
         matches!(self.phase, Phase::Sending { .. } | Phase::Undetected { .. })
     }
 }

@@ -19,7 +19,7 @@ use crate::sim::simulator::Simulator;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(150);
 
-pub struct Pill {
+pub(crate) struct Pill {
     phase: Phase,
     step: Step,
     /// A copy may be in flight for up to `CALL_TIMEOUT` after this time.

@@ -58,16 +58,16 @@ impl Block {
         self.rows.iter().map(|row| row.count).sum()
     }
 
-    pub fn last_row_depth(&self) -> Option<f64> {
+    pub(crate) fn last_row_depth(&self) -> Option<f64> {
         self.rows.last().map(|row| row.depth)
     }
 
-    pub fn last_row_seats(&self) -> u32 {
+    pub(crate) fn last_row_seats(&self) -> u32 {
         self.rows.last().map_or(0, |row| row.count)
     }
 
     /// Returns the distance from the middle of a long side: 0 to 1 along the side, and 1 to 2 behind a goal.
-    pub fn off_centre(&self) -> f64 {
+    pub(crate) fn off_centre(&self) -> f64 {
         if self.sector.is_end {
             2.0 - self.sector.off_centre
         } else {
@@ -75,7 +75,7 @@ impl Block {
         }
     }
 
-    pub fn shorten_last_row(&mut self) {
+    pub(crate) fn shorten_last_row(&mut self) {
         let Some(row) = self.rows.last_mut() else {
             return;
         };

@@ -14,12 +14,12 @@ pub(super) struct Tier {
 }
 
 impl Tier {
-    pub fn row_depth(&self, row: usize) -> f64 {
+    pub(crate) fn row_depth(&self, row: usize) -> f64 {
         self.depth + row as f64 * ROW_PITCH
     }
 
     /// Returns the depth just behind the last row.
-    pub fn depth_end(&self) -> f64 {
+    pub(crate) fn depth_end(&self) -> f64 {
         self.row_depth(self.rows)
     }
 }

@@ -38,7 +38,10 @@ pub(super) struct Categories<'p> {
 }
 
 impl<'p> Categories<'p> {
-    pub fn from_plan(plan: &'p Plan, warnings: &mut Warnings) -> Result<Categories<'p>, PlanError> {
+    pub(crate) fn from_plan(
+        plan: &'p Plan,
+        warnings: &mut Warnings,
+    ) -> Result<Categories<'p>, PlanError> {
         let mut categories = Categories {
             list: Vec::new(),
             classes: HashMap::new(),

@@ -47,7 +47,7 @@ struct PlacedSeat<'p> {
 }
 
 impl SectionBuilder<'_, '_> {
-    pub fn add_zone(&mut self, index: usize, zone: &Zone) -> Result<(), PlanError> {
+    pub(crate) fn add_zone(&mut self, index: usize, zone: &Zone) -> Result<(), PlanError> {
         let mut rows = Vec::with_capacity(zone.rows.len());
         for (row_index, row) in zone.rows.iter().enumerate() {
             if !row.seats.is_empty() {

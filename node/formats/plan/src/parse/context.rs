@@ -114,11 +114,11 @@ impl Context {
         warnings.add(topic, || format!("{}: {}", self.path(), message()));
     }
 
-    pub fn take_error(&self) -> Option<PlanError> {
+    pub(crate) fn take_error(&self) -> Option<PlanError> {
         self.error.borrow_mut().take()
     }
 
-    pub fn into_warnings(self) -> Warnings {
+    pub(crate) fn into_warnings(self) -> Warnings {
         self.warnings.into_inner()
     }
 

@@ -12,7 +12,7 @@ const ROW: usize = 1;
 pub const SEAT: usize = 2;
 const KIND: usize = 4;
 const PLACES: usize = 5;
-pub const X: usize = 6;
+pub(crate) const X: usize = 6;
 pub const ID: usize = 8;
 const LAST_SEAT: usize = 9;
 
@@ -116,7 +116,7 @@ pub fn read(line: &Line, previous: &mut Previous) -> Result<Entry, CellError> {
 }
 
 /// Treats each seat cell as the length of its row, and rewrites `12` as `1-12`. Returns `None` if that is implausible.
-pub fn counts_as_ranges(lines: &[Line]) -> Option<Vec<Line>> {
+pub(crate) fn counts_as_ranges(lines: &[Line]) -> Option<Vec<Line>> {
     let (mut lines, mut rows) = (lines.to_vec(), 0);
     for Line { cells, .. } in lines.iter_mut().filter(|line| !line.cells[SEAT].is_empty()) {
         // A line with a position, an ID or a last seat names real seats. One such line, or one cell that is not a

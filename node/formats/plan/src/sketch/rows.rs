@@ -44,7 +44,7 @@ impl<T> std::ops::Deref for List<T> {
 
 #[derive(Clone, Copy, Default, Deserialize)]
 #[serde(rename_all = "kebab-case")]
-pub enum Numbering {
+pub(crate) enum Numbering {
     #[default]
     LeftToRight,
     RightToLeft,

@@ -3,7 +3,7 @@
 use super::glyphs::Glyphs;
 use super::page::{self, INK, MUTED, Page, Sheet, bold, regular};
 
-pub const PER_PAGE: usize = 8;
+pub(crate) const PER_PAGE: usize = 8;
 
 const MM: f32 = 72.0 / 25.4;
 const WIDTH: f32 = 90.0 * MM;

@@ -13,7 +13,7 @@ use read_fonts::types::Tag;
 use read_fonts::{FontRef, TableProvider as _};
 
 pub const FILE_BYTES_MAX: usize = 128 << 20;
-pub const WEIGHT_AXIS: Tag = Tag::new(b"wght");
+pub(crate) const WEIGHT_AXIS: Tag = Tag::new(b"wght");
 
 /// One version of a file.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
@@ -52,7 +52,7 @@ pub struct Face {
 }
 
 /// Returns the directories in which the user and the system install fonts.
-pub fn system_directories() -> Vec<PathBuf> {
+pub(crate) fn system_directories() -> Vec<PathBuf> {
     let variable = |name: &str| env::var_os(name).filter(|value| !value.is_empty());
     let mut all = Vec::from_iter(variable("XDG_DATA_HOME").map(|it| Path::new(&it).join("fonts")));
     if let Some(home) = variable("HOME") {
@@ -67,7 +67,7 @@ pub fn system_directories() -> Vec<PathBuf> {
 }
 
 /// Returns the faces of a file.
-pub fn list_file(path: &Path) -> Result<Vec<Listed>, String> {
+pub(crate) fn list_file(path: &Path) -> Result<Vec<Listed>, String> {
     FontFile::at(path)?;
     let mut database = Database::new();
     database
@@ -77,7 +77,7 @@ pub fn list_file(path: &Path) -> Result<Vec<Listed>, String> {
 }
 
 /// Returns the faces of all files below a directory.
-pub fn list_directory(path: &Path) -> Vec<Listed> {
+pub(crate) fn list_directory(path: &Path) -> Vec<Listed> {
     let mut database = Database::new();
     database.load_fonts_dir(path);
     sorted_faces(database)
@@ -120,7 +120,7 @@ impl FontFile {
 
 impl Listed {
     /// Returns `None` if the face is damaged or has no outlines.
-    pub fn face(&self) -> Option<Arc<Face>> {
+    pub(crate) fn face(&self) -> Option<Arc<Face>> {
         let info = self.database.face(self.id)?;
         self.read(|font| self.describe(info, font)).map(Arc::new)
     }

@@ -17,7 +17,7 @@ const EVENTS_MAX: usize = 20;
 
 /// For each script, only the latest character that could not be printed, so that no name can be read from it.
 #[derive(Default)]
-pub struct MissingScripts {
+pub(crate) struct MissingScripts {
     scripts: Mutex<BTreeMap<&'static str, (char, Instant)>>,
     /// The events that have lacked one of these scripts, with the latest first.
     events: Mutex<VecDeque<(u64, &'static str)>>,
@@ -58,7 +58,7 @@ impl MissingScripts {
 }
 
 /// Returns whether a character loses its meaning or its accent without a font.
-pub fn loses(character: char) -> bool {
+pub(crate) fn loses(character: char) -> bool {
     !character.is_ascii() && helvetica(equivalent(character)).is_none()
 }
 

@@ -47,7 +47,7 @@ impl Font {
     }
 
     /// Returns false if the outline of a letter or digit is damaged or blank, so that the next font is used.
-    pub fn can_draw(&self, character: char) -> bool {
+    pub(crate) fn can_draw(&self, character: char) -> bool {
         let glyph = self.instance.charmap().map_unicode(character);
         glyph.is_some_and(|it| !character.is_alphanumeric() || self.outline(it.to_u32()).is_some())
     }

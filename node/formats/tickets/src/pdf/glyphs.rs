@@ -78,7 +78,7 @@ struct Run {
 }
 
 /// Returns the name by which pages refer to a glyph's font.
-pub fn resource_name(font: Option<usize>) -> String {
+pub(crate) fn resource_name(font: Option<usize>) -> String {
     font.map_or_else(|| "H".to_owned(), |index| format!("F{index}"))
 }
 
@@ -100,7 +100,7 @@ impl Glyphs {
     }
 
     /// Lets later ASCII texts skip the choice of a font for each character.
-    pub fn select_ascii_fonts(&mut self) {
+    pub(crate) fn select_ascii_fonts(&mut self) {
         let forms = self.forms.unwrap_or_else(|| Forms::of_text(""));
         self.ascii_fonts = [false, true].map(|bold| {
             let purpose = Purpose {
@@ -371,7 +371,7 @@ impl Glyphs {
     }
 
     /// Writes the fonts that were used, and returns them with their resource names.
-    pub fn embed(&self, pdf: &mut Pdf, next: &mut Ref) -> Vec<(String, Ref)> {
+    pub(crate) fn embed(&self, pdf: &mut Pdf, next: &mut Ref) -> Vec<(String, Ref)> {
         let mut fonts = Vec::new();
         if self.uses_helvetica {
             let id = next.bump();
@@ -404,7 +404,7 @@ fn own_script(character: char) -> Option<Script> {
 }
 
 /// Returns whether a character only steers joining, direction, line breaks or the choice of a variant.
-pub fn is_invisible(character: char) -> bool {
+pub(crate) fn is_invisible(character: char) -> bool {
     matches!(
         character,
         '\u{34f}' | '\u{61c}' | '\u{180b}'..='\u{180f}' | '\u{200b}'..='\u{200f}' | '\u{2060}'..='\u{206f}' | '\u{fe00}'..='\u{fe0f}' | '\u{e0000}'..='\u{e01ef}'

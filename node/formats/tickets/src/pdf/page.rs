@@ -17,7 +17,7 @@ use crate::bitmap::Bitmap;
 
 pub const WIDTH: f32 = 595.0;
 pub const HEIGHT: f32 = 842.0;
-pub const LOGO: Name<'static> = Name(b"Logo");
+pub(crate) const LOGO: Name<'static> = Name(b"Logo");
 
 const SHARED_CAPTIONS_MAX: usize = 10;
 const MARGIN: f32 = 44.0;
@@ -31,8 +31,8 @@ const CODE_SIDE: f32 = 196.0;
 const CODE_LEFT: f32 = WIDTH - MARGIN - 12.0 - CODE_SIDE;
 
 type Colour = [f32; 3];
-pub const INK: Colour = [0.08, 0.09, 0.13];
-pub const MUTED: Colour = [0.35, 0.37, 0.42];
+pub(crate) const INK: Colour = [0.08, 0.09, 0.13];
+pub(crate) const MUTED: Colour = [0.35, 0.37, 0.42];
 
 #[derive(Clone, Copy)]
 pub struct Style {
@@ -43,7 +43,7 @@ pub struct Style {
     align: (f32, f32),
 }
 
-pub fn regular(size: f32, colour: Colour) -> Style {
+pub(crate) fn regular(size: f32, colour: Colour) -> Style {
     Style {
         size,
         bold: false,
@@ -60,7 +60,7 @@ pub fn bold(size: f32, colour: Colour) -> Style {
 }
 
 impl Style {
-    pub fn aligned(self, across: f32, down: f32) -> Style {
+    pub(crate) fn aligned(self, across: f32, down: f32) -> Style {
         Style {
             align: (across, down),
             ..self
@@ -86,12 +86,12 @@ pub struct Sheet {
     pub codes: Vec<Bitmap>,
 }
 
-pub fn code_name(index: usize) -> String {
+pub(crate) fn code_name(index: usize) -> String {
     format!("Q{index}")
 }
 
 /// Returns the texts of `draw` that do not depend on the buyer, each with whether it is bold.
-pub fn shared_texts(document: &Document<'_>) -> Vec<(String, bool)> {
+pub(crate) fn shared_texts(document: &Document<'_>) -> Vec<(String, bool)> {
     let Some(ticket) = document.tickets.first() else {
         return Vec::new();
     };
@@ -178,7 +178,7 @@ impl<'a> Page<'a> {
     }
 
     /// Returns the width of a column that holds each row's label on one line, with a gap after it.
-    pub fn label_width(&mut self, rows: &[(String, String)], size: f32) -> f32 {
+    pub(crate) fn label_width(&mut self, rows: &[(String, String)], size: f32) -> f32 {
         let mut widest: f32 = 0.0;
         for (label, _) in rows.iter().filter(|(_, value)| !value.is_empty()) {
             for line in text::clean(label).lines() {

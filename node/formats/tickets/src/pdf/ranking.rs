@@ -36,7 +36,7 @@ impl Purpose {
 
 impl Forms {
     /// Returns the forms that the readers of a language expect, if they write Han characters.
-    pub fn of_language(tag: &str) -> Option<Forms> {
+    pub(crate) fn of_language(tag: &str) -> Option<Forms> {
         let tag = tag.to_ascii_lowercase();
         let mut parts = tag.split(['-', '_']);
         match (parts.next()?, parts.next()) {
@@ -49,7 +49,7 @@ impl Forms {
     }
 
     /// Guesses the forms from the other scripts in a text.
-    pub fn of_text(text: &str) -> Forms {
+    pub(crate) fn of_text(text: &str) -> Forms {
         let found =
             text.chars()
                 .filter(|it| !it.is_ascii())

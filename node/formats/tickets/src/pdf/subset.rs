@@ -80,7 +80,7 @@ impl Subset {
         (shapes.len() as u16, width)
     }
 
-    pub fn embed(&self, pdf: &mut Pdf, next: &mut Ref) -> Ref {
+    pub(crate) fn embed(&self, pdf: &mut Pdf, next: &mut Ref) -> Ref {
         let charstrings = Vec::from_iter(self.shapes.iter().map(|it| it.charstring.as_slice()));
         let mut checksum = Crc::new();
         checksum.update(&charstrings.concat());

@@ -61,7 +61,7 @@ pub fn width(glyphs: &[Glyph]) -> f32 {
 }
 
 /// Composes accents, and removes control characters and overrides of the direction.
-pub fn clean(text: &str) -> String {
+pub(crate) fn clean(text: &str) -> String {
     let characters =
         text.trim()
             .chars()

@@ -314,7 +314,7 @@ fn refund_state(refund: &Value) -> RefundState {
 
 /// Converts minor units to PayPal's money object. We count HUF and TWD in hundredths, but PayPal accepts no decimals
 /// for them: 150000 becomes "1500", and 150050 is refused.
-pub fn to_paypal(amount: i64, currency: &str) -> Result<Value, Failure> {
+pub(crate) fn to_paypal(amount: i64, currency: &str) -> Result<Value, Failure> {
     let refused = |reason| Err(Failure::Refused(format!("{currency} {reason}")));
     let value = match currency {
         "JPY" => amount.to_string(),

@@ -14,8 +14,9 @@ use std::sync::atomic::{AtomicBool, Ordering::Relaxed};
 
 use serde_json::Value;
 
+pub use self::amounts::Connect;
 use self::amounts::from_stripe;
-pub use self::amounts::{Connect, chargeable, to_stripe};
+pub(crate) use self::amounts::{chargeable, to_stripe};
 use self::charges::{add_refund, is_captured, refund_number, refund_state};
 use super::probe::{Probe, require};
 use super::text::{id, missing, query, string};

@@ -73,12 +73,12 @@ pub fn integer(value: &Value) -> Result<i64, Failure> {
 }
 
 /// Writes hundredths as `12.50`.
-pub fn format_hundredths(hundredths: i64) -> String {
+pub(crate) fn format_hundredths(hundredths: i64) -> String {
     format!("{}.{:02}", hundredths / 100, hundredths % 100)
 }
 
 /// Reads `-12.5` as hundredths.
-pub fn parse_hundredths(text: &str) -> Result<i64, Failure> {
+pub(crate) fn parse_hundredths(text: &str) -> Result<i64, Failure> {
     let (units, part) = text.split_once('.').unwrap_or((text, ""));
     let is_exact = part.len() <= 2 && units.ends_with(|last: char| last.is_ascii_digit());
     let value = format!("{units}{part:0<2}").parse().ok();
@@ -96,7 +96,7 @@ pub fn query<N: AsRef<str>, V: AsRef<str>>(fields: impl IntoIterator<Item = (N, 
 }
 
 /// Formats a Unix time in Beijing's time zone.
-pub fn format_beijing_time(at_s: u64, format: &str) -> String {
+pub(crate) fn format_beijing_time(at_s: u64, format: &str) -> String {
     let local = Offset::constant(8).to_datetime(timestamp(at_s));
     local.strftime(format).to_string()
 }
@@ -106,13 +106,13 @@ pub fn timestamp(at_s: u64) -> Timestamp {
 }
 
 /// Returns the first second of a day in UTC.
-pub fn midnight_s(day: Date) -> u64 {
+pub(crate) fn midnight_s(day: Date) -> u64 {
     let midnight = Offset::UTC.to_timestamp(day.into());
     midnight.map_or(0, |at| at.as_second().max(0) as u64)
 }
 
 /// Splits the id of a refund, `…R7`, into the short id of its payment and its number.
-pub fn refund_number(text: &str) -> Option<(crate::PaymentId, u16)> {
+pub(crate) fn refund_number(text: &str) -> Option<(crate::PaymentId, u16)> {
     let (payment, number) = text.rsplit_once('R')?;
     Some((crate::PaymentId::from_short(payment)?, number.parse().ok()?))
 }

@@ -3,14 +3,14 @@
 use onsale_units::phone::Number;
 
 /// Checks for a calling code: one to three digits.
-pub fn is_country(code: &str) -> bool {
+pub(crate) fn is_country(code: &str) -> bool {
     (1..=3).contains(&code.len()) && !code.starts_with('0') && is_digits(code)
 }
 
 /// Returns the digits of a number in E.164. `country` completes a national number, unless it is empty.
 ///
 /// Only digits pass, because services read a comma as a second recipient and a prefix as another channel.
-pub fn international(typed: &str, country: &str) -> Result<String, &'static str> {
+pub(crate) fn international(typed: &str, country: &str) -> Result<String, &'static str> {
     let number = match onsale_units::phone::read(typed)
         .map_err(|_| "the phone number is invalid")?
     {

@@ -22,7 +22,7 @@ const ENTRIES_MAX: usize = 10_000;
 
 /// Recipients and replies are kept as hashes.
 #[derive(Default)]
-pub struct Blame {
+pub(crate) struct Blame {
     hasher: RandomState,
     accepted: u64,
     /// The number of recipients that were refused since the last accepted message.

@@ -56,7 +56,7 @@ impl Limits {
     }
 }
 
-pub struct Connector {
+pub(crate) struct Connector {
     guard: Guard,
     security: Security,
     tls: Arc<ClientConfig>,
@@ -273,7 +273,7 @@ impl Connection {
         Ok(())
     }
 
-    pub fn add_recipient(&mut self, to: &Mailbox, limits: Limits) -> Result<(), Failure> {
+    pub(crate) fn add_recipient(&mut self, to: &Mailbox, limits: Limits) -> Result<(), Failure> {
         self.ask(Step::Recipient, recipient(to), OK, limits)
             .map(drop)
     }

@@ -42,7 +42,7 @@ impl Mailbox {
     }
 
     /// Checks whether only servers with SMTPUTF8 (RFC 6531) accept the address. Its domain is always ASCII.
-    pub fn needs_utf8(&self) -> bool {
+    pub(crate) fn needs_utf8(&self) -> bool {
         !self.address.is_ascii()
     }
 

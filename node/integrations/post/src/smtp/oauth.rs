@@ -52,7 +52,7 @@ impl OAuthConfig {
     }
 }
 
-pub struct Tokens {
+pub(crate) struct Tokens {
     config: OAuthConfig,
     /// `None` if the token comes from a file.
     agent: Option<Agent>,
@@ -99,7 +99,7 @@ impl Tokens {
     }
 
     /// Makes the next login fetch another token.
-    pub fn invalidate(&self, rejected: &str) {
+    pub(crate) fn invalidate(&self, rejected: &str) {
         self.grant().access.take_if(|(token, _)| token == rejected);
     }
 

@@ -13,7 +13,7 @@ const IDLE_MAX: Duration = Duration::from_secs(5);
 const ROUNDS_MIN: usize = 2;
 const ROUNDS_MAX: usize = 128;
 
-pub struct Pool<C> {
+pub(crate) struct Pool<C> {
     size: usize,
     state: Arc<Mutex<State<C>>>,
     changed: Condvar,

@@ -22,7 +22,7 @@ const ORIGINAL: usize = 26;
 const DAY_OFFSET_S: i32 = 9 * 3_600;
 
 /// Returns whether the first line has this layout.
-pub fn is_start(start: &str) -> bool {
+pub(crate) fn is_start(start: &str) -> bool {
     let first = fields(start.lines().next().unwrap_or(""));
     first.is_some_and(|fields| is_number(fields[SENT_AT]) && is_number(fields[QUERY_ID]))
 }

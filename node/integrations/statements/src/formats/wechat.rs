@@ -18,7 +18,7 @@ const TOTALS: [(&str, &str); 5] = [
 const AMOUNT: &str = "订单金额|总金额|应结订单金额";
 
 #[derive(Default)]
-pub struct Wechat {
+pub(crate) struct Wechat {
     rows: i128,
     sums_milli: [i128; TOTALS.len()],
     totals_header: Option<Vec<String>>,

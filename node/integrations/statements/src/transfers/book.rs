@@ -84,7 +84,7 @@ impl<'a> Draft<'a> {
     }
 
     /// Returns the amount of a manual entry that a booking may repeat.
-    pub fn manual_amount(&self, booking: &Booking) -> Option<i64> {
+    pub(crate) fn manual_amount(&self, booking: &Booking) -> Option<i64> {
         let mut entries = booking
             .orders
             .iter()

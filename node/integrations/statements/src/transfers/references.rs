@@ -20,7 +20,7 @@ pub struct Text(String);
 pub struct Index<'a>(HashMap<&'a [u8], Vec<(usize, &'a str)>>);
 
 impl Text {
-    pub fn from_row(row: &Row) -> Self {
+    pub(crate) fn from_row(row: &Row) -> Self {
         // The precisions truncate the two fields, which bounds the cost of a search.
         let text = onsale_units::text::fold(&format!("{:.1000}{:.100}", row.hints, row.reference));
         Self(

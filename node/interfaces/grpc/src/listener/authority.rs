@@ -18,7 +18,7 @@ const PADDED_OR_PRIORITY: u8 = 0x28;
 
 /// Follows the frames that a client sends after its preface. It validates nothing, because `h2` reads the same bytes.
 #[derive(Default)]
-pub struct AuthorityFilter {
+pub(crate) struct AuthorityFilter {
     head: [u8; FRAME_HEAD_BYTES],
     head_bytes: usize,
     payload_read: usize,
@@ -62,7 +62,7 @@ enum Integer {
 impl AuthorityFilter {
     /// Rewrites the connection's next bytes, and returns whether the filter is still needed. It is not once the first
     /// request has had an ordinary authority.
-    pub fn rewrite(&mut self, mut bytes: &mut [u8]) -> bool {
+    pub(crate) fn rewrite(&mut self, mut bytes: &mut [u8]) -> bool {
         while !bytes.is_empty() {
             if self.head_bytes < FRAME_HEAD_BYTES {
                 self.head[self.head_bytes] = bytes[0];

@@ -25,7 +25,7 @@ const BUSY_CALLS: usize = 4;
 
 /// The executor of one connection. The connection's limit on streams bounds its calls.
 #[derive(Clone, Default)]
-pub struct Executor(Arc<Arrivals>);
+pub(crate) struct Executor(Arc<Arrivals>);
 
 #[derive(Default)]
 struct Arrivals {
@@ -35,7 +35,7 @@ struct Arrivals {
 
 impl Executor {
     /// Records whether the next call is short. hyper executes each call right after it has invoked the service.
-    pub fn set_next_is_short(&self, is_short: bool) {
+    pub(crate) fn set_next_is_short(&self, is_short: bool) {
         self.0.is_next_short.store(is_short, Relaxed);
     }
 

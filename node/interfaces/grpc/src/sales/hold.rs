@@ -90,7 +90,7 @@ impl Unlabelled {
     }
 
     /// Adds the labels of the hold's seats and those of `end_seats`. Both lists may be empty.
-    pub fn with_labels(
+    pub(crate) fn with_labels(
         mut self,
         seats: Vec<pb::NamedSeats>,
         end_seats: &[pb::NamedSeats],

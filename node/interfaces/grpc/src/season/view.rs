@@ -72,7 +72,7 @@ fn refusal_message(Refusal { event, why: reason }: Refusal) -> pb::SeasonRefusal
 }
 
 /// Returns the status for the refusal of a season ticket's last round.
-pub fn refusal_status(season: &pb::GetSeasonResponse) -> Status {
+pub(crate) fn refusal_status(season: &pb::GetSeasonResponse) -> Status {
     let read = || {
         let refusal = season.refusal.as_ref()?;
         let [section, seat, a, b] = refusal.facts[..] else {
@@ -93,7 +93,7 @@ pub fn refusal_status(season: &pb::GetSeasonResponse) -> Status {
 }
 
 /// Adds the ID of the event that raised an error to its details and message.
-pub fn with_event_id(event_id: u64, error: Status) -> Status {
+pub(crate) fn with_event_id(event_id: u64, error: Status) -> Status {
     let mut details = error.get_error_details();
     let Some(mut info) = details.error_info().cloned() else {
         return error;
@@ -106,7 +106,7 @@ pub fn with_event_id(event_id: u64, error: Status) -> Status {
 }
 
 /// Returns whether an event has decided against a request, so that sending it again would not help.
-pub fn is_rejection(error: &Status) -> bool {
+pub(crate) fn is_rejection(error: &Status) -> bool {
     // Only a sale's rejections carry the `retry` key, which advises what to change in a new request.
     let info = error.get_details_error_info();
     info.is_some_and(|info| info.metadata.contains_key("retry"))

@@ -144,7 +144,7 @@ impl Replies {
     }
 
     /// Returns and resets the number of calls that were answered BUSY.
-    pub fn take_busy_count(&self) -> usize {
+    pub(crate) fn take_busy_count(&self) -> usize {
         match self.busy_count.load(Ordering::Relaxed) {
             0 => 0,
             _ => self.busy_count.swap(0, Ordering::Relaxed),
@@ -197,7 +197,7 @@ impl Replies {
     }
 
     /// Returns queued answers as one message of at most about 64 KiB.
-    pub fn poll_message(&mut self, cx: &mut Context<'_>) -> Poll<SessionResponse> {
+    pub(crate) fn poll_message(&mut self, cx: &mut Context<'_>) -> Poll<SessionResponse> {
         if self.merged == self.batch.len() {
             self.batch.clear();
             self.merged = 0;
@@ -254,7 +254,7 @@ impl Replies {
 }
 
 /// Moves the packed rejections of a response to its nested results, and adds the delays that depend on the time.
-pub fn explain_rejections(response: &mut SessionResponse, now_ms: u64) {
+pub(crate) fn explain_rejections(response: &mut SessionResponse, now_ms: u64) {
     let is_rejection = |outcome| matches!(outcome, CallOutcome::Rejected | CallOutcome::KeyExpired);
     if iter_packed(&response.packed).any(|it| is_rejection(it.ending)) {
         let mut others = Vec::new();

@@ -24,7 +24,7 @@ use onsale_proto::channel::v1::FailureReason;
 
 use crate::policy;
 
-pub const CALL_HEADER_LEN: usize = 32;
+pub(crate) const CALL_HEADER_LEN: usize = 32;
 /// Up to this many slots are searched linearly. Above that, `slot_by_sale` is used.
 const LINEAR_MAX: usize = 8;
 /// Another message may join the collected calls only below these sizes: for any one sale, and for all.
@@ -108,7 +108,7 @@ impl Splitter {
     }
 
     /// Applies load shedding to the next message, if the node is shedding.
-    pub fn apply_shedding(&mut self, shedder: &Arc<Shedder>) {
+    pub(crate) fn apply_shedding(&mut self, shedder: &Arc<Shedder>) {
         self.shedder = shedder.is_shedding().then(|| Arc::clone(shedder));
     }
 
@@ -165,7 +165,7 @@ impl Splitter {
     }
 
     /// Returns whether the collected calls are spread so thinly over sales that the next message should join them.
-    pub fn is_scattered(&self) -> bool {
+    pub(crate) fn is_scattered(&self) -> bool {
         self.slots.len() > LINEAR_MAX
             && self.records.len() < GATHERED_BYTES
             && self

@@ -16,7 +16,7 @@ const RETRY_MS: u32 = 1000;
 
 /// A token that is still to be checked.
 #[must_use]
-pub struct CaptchaCheck {
+pub(crate) struct CaptchaCheck {
     pub(super) captcha: Arc<Captcha>,
     pub(super) token: Submission,
     /// The proof of work to require if the service is down, or `None` if the join already has it.

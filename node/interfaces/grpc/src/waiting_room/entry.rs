@@ -33,7 +33,7 @@ pub enum Refusal {
     Challenge(SessionChallenge),
 }
 
-pub fn parse_visitor(bytes: &[u8]) -> Result<VisitorId, Vec<FieldViolation>> {
+pub(crate) fn parse_visitor(bytes: &[u8]) -> Result<VisitorId, Vec<FieldViolation>> {
     let mut violations = Violations::default();
     let visitor = violations.visitor("visitor", bytes);
     violations.finish(visitor)
@@ -48,7 +48,7 @@ fn limit_key(hash: &[u8]) -> Option<u128> {
 
 impl Partners {
     /// Screens a join and sets its priority class. If a check is returned, it must pass before the join is submitted.
-    pub fn screen_join(
+    pub(crate) fn screen_join(
         &self,
         CallerIdentity { partner, channel }: CallerIdentity,
         message: &mut JoinRequest,

@@ -41,7 +41,7 @@ pub fn read(sale: &Sale, now_ms: u64) -> Option<pb::Room> {
 
 /// Adds the phase, the pace and the stock. `view` must be read before `room`, or it could report an open room whose
 /// seed is still missing.
-pub fn with_view(room: pb::Room, view: &RoomView, rate: Option<AdmissionRate>) -> pb::Room {
+pub(crate) fn with_view(room: pb::Room, view: &RoomView, rate: Option<AdmissionRate>) -> pb::Room {
     let phase = match view.phase {
         _ if view.sale_phase == Phase::Closed => pb::RoomPhase::Ended,
         RoomPhase::Gathering => pb::RoomPhase::Lobby,

@@ -13,7 +13,7 @@ use crate::privacy::seal_person;
 use crate::{Port, status};
 
 /// Returns the command for a join that has holders.
-pub async fn named_join(
+pub(crate) async fn named_join(
     port: &Port,
     call: &Call,
     join: &pb::JoinRequest,
@@ -40,7 +40,7 @@ pub async fn named_join(
     })
 }
 
-pub async fn waitlist_entry(
+pub(crate) async fn waitlist_entry(
     port: &Port,
     call: &Call,
     join: pb::JoinWaitlistRequest,

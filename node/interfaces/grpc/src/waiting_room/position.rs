@@ -98,7 +98,7 @@ pub fn is_paused(room: &RoomView) -> bool {
 }
 
 /// Returns for how many waiting visitors the tickets will last, if they buy as those before them did.
-pub fn servable_visitors(room: &RoomView) -> Option<u64> {
+pub(crate) fn servable_visitors(room: &RoomView) -> Option<u64> {
     let census = room.census;
     let finished = census.released.saturating_sub(census.active);
     let taken = u64::from(room.sold) + u64::from(room.held);

@@ -38,7 +38,7 @@ impl Rooms {
     }
 
     /// Returns the state that is the same for all visitors, from any replica.
-    pub async fn overview(
+    pub(crate) async fn overview(
         &self,
         reader: ReaderIdentity,
         sale: SaleId,
@@ -80,7 +80,7 @@ impl Rooms {
 
     /// Returns the position of a visitor who claims their pass. A follower may have shown them as admitted before the
     /// leader applied that, or the leader may be deposed. So any other result is checked with a linearizable read.
-    pub async fn place_for_claim(
+    pub(crate) async fn place_for_claim(
         &self,
         reader: ReaderIdentity,
         sale: SaleId,
@@ -206,6 +206,6 @@ async fn read_remote(
 }
 
 /// Encodes a visitor's ID for a message.
-pub fn encode_id(visitor: VisitorId) -> bytes::Bytes {
+pub(crate) fn encode_id(visitor: VisitorId) -> bytes::Bytes {
     visitor.0.to_be_bytes().to_vec().into()
 }

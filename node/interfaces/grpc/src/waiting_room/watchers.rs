@@ -28,7 +28,7 @@ type Key = (SaleId, u32);
 
 /// A node's watch lists, each of which has its own polling task.
 #[derive(Clone, Default)]
-pub struct Watchers(Arc<Mutex<BTreeMap<Key, Arc<WatchList>>>>);
+pub(crate) struct Watchers(Arc<Mutex<BTreeMap<Key, Arc<WatchList>>>>);
 
 #[derive(Default)]
 struct WatchList {

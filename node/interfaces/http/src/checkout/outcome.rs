@@ -12,7 +12,7 @@ use super::{REFRESH_S, html_response, pages_for};
 use crate::call::{Response, task_failed};
 use crate::state::AppState;
 
-pub const RELOAD_QUERY: &str = "outcome";
+pub(crate) const RELOAD_QUERY: &str = "outcome";
 
 pub async fn show(
     request: &HttpRequest,

@@ -15,7 +15,7 @@ struct Comparison<'d> {
 }
 
 /// Returns each change that is more than an addition.
-pub fn breaking_changes(old: &Value, new: &Value) -> Vec<String> {
+pub(crate) fn breaking_changes(old: &Value, new: &Value) -> Vec<String> {
     let mut comparison = Comparison {
         old,
         new,

@@ -7,7 +7,7 @@ const BYTES: &str = "application/octet-stream";
 /// first media type that they support.
 const FALLBACK: &str = "~application/octet-stream";
 
-pub fn publish(mut document: Value) -> String {
+pub(crate) fn publish(mut document: Value) -> String {
     children(document.pointer_mut("/components/schemas")).for_each(simplify);
     for operation in children(document.get_mut("paths")).flat_map(|path| children(Some(path))) {
         // Routes recognise a file by its content, so any file can be sent as bytes.

@@ -49,14 +49,14 @@ impl<'r> RouteBuilder<'r> {
         self.body_as::<B>(JSON)
     }
 
-    pub fn body_as<B: JsonSchema>(mut self, media: &'static str) -> Self {
+    pub(crate) fn body_as<B: JsonSchema>(mut self, media: &'static str) -> Self {
         self.docs
             .bodies
             .push((media, Some(SchemaGenerator::subschema_for::<B>)));
         self
     }
 
-    pub fn file_body(mut self, media: &'static str) -> Self {
+    pub(crate) fn file_body(mut self, media: &'static str) -> Self {
         self.docs.bodies.push((media, None));
         self
     }
@@ -70,11 +70,11 @@ impl<'r> RouteBuilder<'r> {
     }
 
     /// Declares an error response that is not in the format of RFC 9457.
-    pub fn error_response<R: JsonSchema>(self, status: u16) -> Self {
+    pub(crate) fn error_response<R: JsonSchema>(self, status: u16) -> Self {
         self.add_response(status, JSON, Some(SchemaGenerator::subschema_for::<R>))
     }
 
-    pub fn file_response(self, media: &'static str) -> Self {
+    pub(crate) fn file_response(self, media: &'static str) -> Self {
         self.add_response(200, media, None)
     }
 

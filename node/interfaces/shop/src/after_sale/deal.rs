@@ -174,7 +174,7 @@ fn providers(sale: &Sale) -> Vec<api::ProviderOffer> {
 }
 
 /// Renders a link to a payment that this browser already started on this page, so that the buyer does not pay twice.
-pub async fn resume_card(cx: &Context) -> Option<Markup> {
+pub(crate) async fn resume_card(cx: &Context) -> Option<Markup> {
     let open = OpenPayment::read(cx).filter(|open| open.page == page_hash(cx))?;
     let (hint, url, label) = match open.link.payment(cx).await.ok()?.state() {
         api::PaymentState::Awaiting => (

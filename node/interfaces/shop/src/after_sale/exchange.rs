@@ -158,7 +158,7 @@ pub async fn confirm(cx: Context) -> Reply {
 }
 
 /// Works like `confirm` for another date.
-pub async fn confirm_date(cx: Context) -> Reply {
+pub(crate) async fn confirm_date(cx: Context) -> Reply {
     let mut change = OrderChange::open(&cx).await?;
     if let Some(sign_in) = change.order.require_owner(&cx) {
         return Ok(sign_in);

@@ -127,7 +127,7 @@ impl NewPlaces {
 
     /// Returns whether the buyer picks from the seat map. For trips, time slots and passes, they choose from a list of
     /// sections.
-    pub fn has_seat_picker(&self) -> bool {
+    pub(crate) fn has_seat_picker(&self) -> bool {
         let is_plain = self.inventory.sections.is_empty()
             || self.section.is_some_and(|section| self.is_seated(section));
         self.sale.offer.has_seats
@@ -178,7 +178,7 @@ impl NewPlaces {
         Ok(html! { (note) (form) })
     }
 
-    pub fn is_other_date(&self, change: &OrderChange<'_>) -> bool {
+    pub(crate) fn is_other_date(&self, change: &OrderChange<'_>) -> bool {
         self.sale.event.event_id != change.event_id
     }
 

@@ -93,7 +93,7 @@ pub async fn requested(change: &OrderChange<'_>) -> Result<Arc<Sale>, Error> {
     Ok(sale)
 }
 
-pub fn choice_url(change: &OrderChange<'_>, places: &[u32], event_id: u64) -> String {
+pub(crate) fn choice_url(change: &OrderChange<'_>, places: &[u32], event_id: u64) -> String {
     let mut fields = Vec::from_iter(places.iter().map(|place| format!("ticket={place}")));
     fields.extend((event_id != change.event_id).then(|| format!("date={event_id}")));
     let path = format!("/exchange?{}", fields.join("&"));
@@ -155,7 +155,7 @@ pub async fn enter(cx: &Context, event_id: u64, url: &str) -> Result<Gate, Error
 }
 
 /// Sends a buyer who has queued for an exchange back to it, once.
-pub fn resume_exchange(cx: &Context, event_id: u64) -> Option<Response> {
+pub(crate) fn resume_exchange(cx: &Context, event_id: u64) -> Option<Response> {
     let (queued_for, url): (u64, String) =
         cx.unseal(QUEUE_COOKIE, cx.cookie(QUEUE_COOKIE)?).ok()?;
     (queued_for == event_id && !cx.is_post()).then(|| {
@@ -165,7 +165,7 @@ pub fn resume_exchange(cx: &Context, event_id: u64) -> Option<Response> {
 }
 
 /// Returns this browser's last choice for the order, if its tickets are still held.
-pub async fn last_choice(change: &OrderChange<'_>) -> Option<(HeldChoice, String)> {
+pub(crate) async fn last_choice(change: &OrderChange<'_>) -> Option<(HeldChoice, String)> {
     let token = change.cx.cookie(CHOICE_COOKIE)?;
     let choice = HeldChoice::read(change, token).ok()?;
     choice.hold(change).await.ok()?;

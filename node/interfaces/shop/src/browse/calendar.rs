@@ -54,7 +54,7 @@ async fn event_calendar(cx: &Context, event_id: u64, tickets: &[api::Ticket]) ->
     download(cx, event, "event", calendar)
 }
 
-pub async fn sale_opening(cx: Context) -> Reply {
+pub(crate) async fn sale_opening(cx: Context) -> Reply {
     let sale = offer::from_path(&cx).await?;
     let event = &sale.event;
     let opening = Visit::of_event(event.sale_opens_at_ms as i64, 0);

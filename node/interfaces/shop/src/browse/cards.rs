@@ -3,12 +3,12 @@
 use super::{media, status};
 use crate::prelude::*;
 
-pub fn event_url(cx: &Context, event: &api::Event) -> String {
+pub(crate) fn event_url(cx: &Context, event: &api::Event) -> String {
     cx.url(format!("/e/{}", event.event_id))
 }
 
 /// Returns a titled row of cards, or nothing if there are no events.
-pub fn carousel(
+pub(crate) fn carousel(
     cx: &Context,
     title: &str,
     more_url: Option<String>,
@@ -50,7 +50,7 @@ fn card(cx: &Context, event: &api::Event) -> Markup {
     }
 }
 
-pub fn when_and_where(cx: &Context, event: &api::Event) -> Markup {
+pub(crate) fn when_and_where(cx: &Context, event: &api::Event) -> Markup {
     html! {
         @if event.starts_at_ms != 0 {
             (cx.event_dates(event))

@@ -3,7 +3,7 @@
 use crate::offer;
 use crate::prelude::*;
 
-pub const PAGE_SIZE: u32 = 24;
+pub(crate) const PAGE_SIZE: u32 = 24;
 const FRESH_S: u64 = 2;
 
 pub struct Catalogue {
@@ -54,20 +54,20 @@ pub async fn find(
 }
 
 /// Returns the listings' name for a facet in the page's language.
-pub fn facet_name<'a>(cx: &Context, facet: &'a api::Facet) -> &'a str {
+pub(crate) fn facet_name<'a>(cx: &Context, facet: &'a api::Facet) -> &'a str {
     let mut names = facet.names.iter();
     let local = names.find(|name| cx.language().matches(&name.language));
     local.map_or(&facet.value, |local| &local.name)
 }
 
 /// Translates the common kinds of events.
-pub fn kind_name(cx: &Context, kind: &str) -> String {
+pub(crate) fn kind_name(cx: &Context, kind: &str) -> String {
     let translation = cx.text(&format!("browse.kinds.{}", kind.to_lowercase()));
     translation.map_or_else(|| offer::humanize(kind), str::to_owned)
 }
 
 /// Returns the path of a search. Empty parameters are left out.
-pub fn search_url(cx: &Context, parameters: &[(&str, &str)]) -> String {
+pub(crate) fn search_url(cx: &Context, parameters: &[(&str, &str)]) -> String {
     let non_empty: Vec<_> = parameters
         .iter()
         .filter(|(_, value)| !value.is_empty())

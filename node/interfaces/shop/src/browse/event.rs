@@ -283,7 +283,7 @@ fn share(cx: &Context, event: &api::Event) -> Markup {
     }
 }
 
-pub async fn has_resale(cx: &Context, event: &api::Event) -> bool {
+pub(crate) async fn has_resale(cx: &Context, event: &api::Event) -> bool {
     let request = api::ListOffersRequest {
         event_id: event.event_id,
         ..Default::default()

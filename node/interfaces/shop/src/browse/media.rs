@@ -91,7 +91,7 @@ fn localized_media<'a>(cx: &Context, event: &'a api::Event) -> Vec<&'a api::Even
 }
 
 /// Renders the first uploaded picture, or else artwork. A blurred copy fills the space beside an upright poster.
-pub fn cover(cx: &Context, event: &api::Event, loading: &str) -> Markup {
+pub(crate) fn cover(cx: &Context, event: &api::Event, loading: &str) -> Markup {
     let mut media = localized_media(cx, event).into_iter();
     let Some(first) = media.find(|medium| !medium.upload_id.is_empty()) else {
         return ui::poster(event, None);
@@ -106,7 +106,7 @@ pub fn cover(cx: &Context, event: &api::Event, loading: &str) -> Markup {
 }
 
 /// Returns the absolute URLs of all pictures, for search engines and link previews.
-pub fn picture_urls(cx: &Context, event: &api::Event) -> Vec<String> {
+pub(crate) fn picture_urls(cx: &Context, event: &api::Event) -> Vec<String> {
     let pictures = localized_media(cx, event)
         .into_iter()
         .filter(|medium| !medium.video);
@@ -118,7 +118,7 @@ pub fn picture_urls(cx: &Context, event: &api::Event) -> Vec<String> {
 }
 
 /// Renders all media except the cover.
-pub fn gallery(cx: &Context, event: &api::Event) -> Markup {
+pub(crate) fn gallery(cx: &Context, event: &api::Event) -> Markup {
     let (links, uploads): (Vec<_>, Vec<_>) = localized_media(cx, event)
         .into_iter()
         .partition(|medium| medium.upload_id.is_empty());

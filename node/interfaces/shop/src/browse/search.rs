@@ -100,7 +100,7 @@ fn read_day(text: &str) -> Option<Date> {
 }
 
 /// Returns the path of this search's first page, with one parameter changed.
-pub fn url_with(cx: &Context, name: &str, value: &str) -> String {
+pub(crate) fn url_with(cx: &Context, name: &str, value: &str) -> String {
     let others = OTHERS
         .into_iter()
         .chain(FILTERS)

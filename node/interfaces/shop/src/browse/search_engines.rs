@@ -121,7 +121,7 @@ fn prune(value: &mut Value) -> bool {
     }
 }
 
-pub async fn sitemap(cx: Context) -> Reply {
+pub(crate) async fn sitemap(cx: Context) -> Reply {
     let ttl = Duration::from_secs(10);
     let pages = cx
         .get_or_load("sitemap".to_owned(), ttl, listed_pages(&cx))
@@ -182,7 +182,7 @@ async fn listed_pages(cx: &Context) -> Result<(Vec<ListedPage>, usize), Error> {
     Ok((pages, bytes))
 }
 
-pub async fn robots(cx: Context) -> Reply {
+pub(crate) async fn robots(cx: Context) -> Reply {
     // Carts, orders, tickets and queues are personal. Searches and an event's subpages are not worth indexing.
     let disallowed = [
         "c/", "o/", "t/", "q/", "w/", "basket", "orders", "search?", "e/*/",

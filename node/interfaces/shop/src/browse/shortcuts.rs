@@ -10,7 +10,7 @@ use crate::prelude::*;
 const KINDS_MAX: usize = 8;
 
 /// Renders the shortcuts, except for periods that end before the next event. Days are in that event's time zone.
-pub fn chips(cx: &Context, overview: &api::SearchEventsResponse) -> Markup {
+pub(crate) fn chips(cx: &Context, overview: &api::SearchEventsResponse) -> Markup {
     let mut links = Vec::new();
     if let Some(next) = overview
         .events

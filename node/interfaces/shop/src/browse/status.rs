@@ -18,7 +18,7 @@ pub enum Status {
 }
 
 impl Status {
-    pub fn from_event(event: &api::Event) -> Status {
+    pub(crate) fn from_event(event: &api::Event) -> Status {
         let room = event.waiting_room.as_ref();
         let is_early = room.is_some_and(|room| confirmed_ms() < room.opens_at_ms);
         match event.phase() {
@@ -40,7 +40,7 @@ impl Status {
 }
 
 /// Returns whether a checkout could be completed. Without a provider, that takes a free ticket or a promo code.
-pub fn is_payable(cx: &Context, Sale { offer, .. }: &Sale) -> bool {
+pub(crate) fn is_payable(cx: &Context, Sale { offer, .. }: &Sale) -> bool {
     let mut prices = offer
         .categories
         .iter()

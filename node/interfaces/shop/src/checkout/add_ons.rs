@@ -9,7 +9,7 @@ use crate::prelude::*;
 use crate::{buyer_key, offer};
 
 /// Holds the add-ons instead of the browser's earlier choice for the event, and returns the checkout's full path.
-pub async fn place_add_ons(
+pub(crate) async fn place_add_ons(
     cx: &Context,
     order: &Order,
     lines: Vec<api::HoldLine>,

@@ -6,7 +6,7 @@ use super::summary::seat_name;
 use crate::prelude::*;
 use crate::questions::{AskedTicket, Questionnaire};
 
-pub fn questionnaire<'a>(
+pub(crate) fn questionnaire<'a>(
     cx: &Context,
     basket: &'a Basket,
     held: &'a HeldBasket,
@@ -35,7 +35,7 @@ pub fn questionnaire<'a>(
 }
 
 /// Drops the answers of a ticket that is about to be removed. Those of later standing places in its section move up.
-pub fn remove_ticket(basket: &mut Basket, at: usize) {
+pub(crate) fn remove_ticket(basket: &mut Basket, at: usize) {
     let Basket {
         tickets, answers, ..
     } = basket;

@@ -76,7 +76,7 @@ impl BasketId {
     }
 
     /// Lists the holds of a basket whose payment has started.
-    pub fn all_of(basket: &api::GetBasketResponse) -> Vec<BasketId> {
+    pub(crate) fn all_of(basket: &api::GetBasketResponse) -> Vec<BasketId> {
         Vec::from_iter(
             basket
                 .parts
@@ -98,7 +98,7 @@ impl BasketId {
     }
 
     /// Returns the order ID of each possible payment. It is also that payment's idempotency key.
-    pub fn payment_attempt_ids(&self, cx: &Context) -> Vec<Bytes> {
+    pub(crate) fn payment_attempt_ids(&self, cx: &Context) -> Vec<Bytes> {
         (0..ATTEMPTS_MAX)
             .map(|attempt| cx.derive_key(&self.hold, &format!("payment {attempt}")))
             .collect()
@@ -198,7 +198,7 @@ impl Basket {
         std::iter::once(self).chain(&self.others)
     }
 
-    pub fn change_parts(&mut self, mut change: impl FnMut(&mut Basket)) {
+    pub(crate) fn change_parts(&mut self, mut change: impl FnMut(&mut Basket)) {
         change(self);
         self.others.iter_mut().for_each(change);
     }
@@ -234,7 +234,7 @@ impl Basket {
     }
 
     /// Returns a link that only leads to the order. It has no personal data and never expires.
-    pub fn permanent_path(&self, cx: &Context) -> String {
+    pub(crate) fn permanent_path(&self, cx: &Context) -> String {
         let bare = Basket {
             id: self.id.clone(),
             browser: self.browser,
@@ -246,7 +246,7 @@ impl Basket {
     }
 
     /// Returns the number of the buying group that this basket would start. It is never 0.
-    pub fn own_group(&self, cx: &Context) -> u64 {
+    pub(crate) fn own_group(&self, cx: &Context) -> u64 {
         let key = cx.derive_key(&self.id.hold, "group");
         // Put a 1 before the key's last six bytes, so that the number cannot be 0.
         key[10..]
@@ -258,7 +258,7 @@ impl Basket {
         OrderLink::new(self.id.event_id, order_id, self.browser).path(cx)
     }
 
-    pub fn update_from(&mut self, hold: &api::GetHoldResponse) {
+    pub(crate) fn update_from(&mut self, hold: &api::GetHoldResponse) {
         let prices = hold.price.iter().flat_map(|price| &price.tickets);
         let priced = hold.tickets.iter().zip(prices);
         let tickets = priced.map(|(ticket, price)| Ticket {
@@ -331,7 +331,7 @@ impl Basket {
     }
 
     /// Returns the request that gives the hold this basket's tickets and codes.
-    pub fn change_request(&self, cx: &Context, by_post: bool) -> api::ChangeHoldRequest {
+    pub(crate) fn change_request(&self, cx: &Context, by_post: bool) -> api::ChangeHoldRequest {
         api::ChangeHoldRequest {
             event_id: self.id.event_id,
             idempotency_key: cx.idempotency_key("change"),

@@ -225,7 +225,12 @@ async fn extend_part(cx: &Context, basket: &Basket, held: &HeldBasket) -> Result
 }
 
 /// Returns the picker that adds tickets to one part of the `whole` basket.
-pub fn picker_url(cx: &Context, whole: &Basket, basket: &Basket, held: &HeldBasket) -> String {
+pub(crate) fn picker_url(
+    cx: &Context,
+    whole: &Basket,
+    basket: &Basket,
+    held: &HeldBasket,
+) -> String {
     let mut query = vec![("basket", whole.token(cx)), ("quantity", "1".into())];
     let seated = held.hold.tickets.iter().find(|it| it.seat.is_some());
     query.extend(seated.map(|ticket| ("category", ticket.category.to_string())));
@@ -237,7 +242,7 @@ pub fn picker_url(cx: &Context, whole: &Basket, basket: &Basket, held: &HeldBask
 }
 
 /// Returns the picker for a new basket, with the party, the trip and the invitation of this one.
-pub fn new_choice_url(cx: &Context, basket: &Basket) -> String {
+pub(crate) fn new_choice_url(cx: &Context, basket: &Basket) -> String {
     let mut query = BTreeMap::new();
     if let Some((from, to)) = basket.trip.clone() {
         query.extend([("from".to_owned(), from), ("to".to_owned(), to)]);

@@ -6,7 +6,7 @@ use crate::prelude::*;
 use crate::questions::Answers;
 
 /// The most holds that a browser can have at once.
-pub const PARTS_MAX: usize = 12;
+pub(crate) const PARTS_MAX: usize = 12;
 const PURPOSE: &str = "basket cookie";
 const LIFETIME: Duration = Duration::from_secs(2 * 3_600);
 /// Browsers drop a cookie of over 4 kB, and proxies often allow no more for all headers of a response.
@@ -60,7 +60,7 @@ pub fn write(cx: &Context, mut parts: Vec<Basket>) {
 }
 
 /// Keeps the details of a buyer who leaves the form to choose another event, as far as they fit.
-pub fn write_with_details(cx: &Context, mut parts: Vec<Basket>) {
+pub(crate) fn write_with_details(cx: &Context, mut parts: Vec<Basket>) {
     parts.drain(..parts.len().saturating_sub(PARTS_MAX));
     let Some(latest) = parts.last().map(|part| part.id.clone()) else {
         if cx.cookie(BASKET_COOKIE).is_some() {

@@ -6,7 +6,7 @@ use crate::prelude::*;
 
 /// Maximum lengths in characters. Even at four bytes per character, they fit the engine's `TEXT_BYTES_MAX`.
 pub const NAME_MAX: usize = 100;
-pub const DOCUMENT_MAX: usize = 40;
+pub(crate) const DOCUMENT_MAX: usize = 40;
 const TEXT_BYTES_MAX: usize = 400;
 const HOLDERS_MAX: usize = 100;
 
@@ -107,7 +107,7 @@ impl FormErrors {
 
     /// Puts an error next to the field that caused it. Returns it if the buyer can do nothing about it.
     /// `prefix` starts the field names of the part that failed, and `title` names it if the basket has several.
-    pub fn add_error(
+    pub(crate) fn add_error(
         &mut self,
         cx: &Context,
         error: Error,

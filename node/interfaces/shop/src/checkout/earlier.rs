@@ -11,9 +11,9 @@ use crate::prelude::*;
 /// Has the ID of the browser's latest hold, and the key of the picker's form that placed or last changed it.
 const CHOICE_COOKIE: &str = "choice";
 /// How often a buyer can return to one choice without reloading the picker.
-pub const RETURNS_MAX: usize = 16;
+pub(crate) const RETURNS_MAX: usize = 16;
 
-pub fn remember_choice(cx: &Context, id: &BasketId) {
+pub(crate) fn remember_choice(cx: &Context, id: &BasketId) {
     let value = [&id.hold[..], &cx.idempotency_key("hold")[..]].concat();
     cx.set_cookie(CHOICE_COOKIE, &hex::encode(value), None);
 }
@@ -26,7 +26,7 @@ fn last_choice(cx: &Context) -> Option<(Vec<u8>, Vec<u8>)> {
 
 /// Returns whether a hold has another choice than this form's `tickets`. After going back, a buyer can submit a form
 /// again whose choice has since been replaced.
-pub fn has_other_choice(
+pub(crate) fn has_other_choice(
     cx: &Context,
     id: &BasketId,
     hold: &api::GetHoldResponse,
@@ -38,11 +38,11 @@ pub fn has_other_choice(
 }
 
 /// Returns the browser's latest hold, even if it has left the basket. In that case it may be another event's.
-pub fn latest_hold(cx: &Context, event_id: u64) -> Option<BasketId> {
+pub(crate) fn latest_hold(cx: &Context, event_id: u64) -> Option<BasketId> {
     from_cookie(cx, event_id).or_else(|| Some(BasketId::new(event_id, &last_choice(cx)?.0)))
 }
 
-pub async fn is_released(cx: &Context, id: &BasketId) -> bool {
+pub(crate) async fn is_released(cx: &Context, id: &BasketId) -> bool {
     (id.read(cx, id.event_id).await).is_err_and(|it| it.is("HOLD_RELEASED"))
 }
 
@@ -52,7 +52,7 @@ pub fn next_key(cx: &Context, key: &[u8]) -> Bytes {
 }
 
 /// Skips the idempotency keys that would only replay a released hold. A hold's key is also its ID.
-pub async fn skip_released(cx: &Context, event_id: u64, mut key: Bytes) -> Bytes {
+pub(crate) async fn skip_released(cx: &Context, event_id: u64, mut key: Bytes) -> Bytes {
     for _ in 0..RETURNS_MAX {
         if !is_released(cx, &BasketId::new(event_id, &key)).await {
             break;
@@ -76,7 +76,7 @@ pub async fn on_sale(cx: &Context, sale: Arc<offer::Sale>) -> Result<Arc<offer::
 }
 
 /// Returns the seats of the browser's basket, which a new choice would replace.
-pub async fn held_seats(cx: &Context, event_id: u64) -> Vec<api::SeatRun> {
+pub(crate) async fn held_seats(cx: &Context, event_id: u64) -> Vec<api::SeatRun> {
     let Some(id) = from_cookie(cx, event_id) else {
         return Vec::new();
     };
@@ -88,7 +88,7 @@ pub async fn held_seats(cx: &Context, event_id: u64) -> Vec<api::SeatRun> {
 
 /// Finds the browser's basket for the event. The cookie works on every instance, and `unpaid` covers requests that were
 /// sent before the browser received the cookie.
-pub async fn earlier_basket(
+pub(crate) async fn earlier_basket(
     cx: &Context,
     unpaid: &UnpaidHolds,
     new: &Basket,
@@ -108,13 +108,17 @@ pub async fn earlier_basket(
     Ok(None)
 }
 
-pub fn from_cookie(cx: &Context, event_id: u64) -> Option<BasketId> {
+pub(crate) fn from_cookie(cx: &Context, event_id: u64) -> Option<BasketId> {
     let mut ids = cookie::read(cx).into_iter().map(|part| part.id);
     ids.rfind(|id| id.event_id == event_id)
 }
 
 /// Returns whether a hold's payment has started. During a basket's payment, only its first hold says so.
-pub async fn is_being_paid(cx: &Context, id: &BasketId, hold: &api::GetHoldResponse) -> bool {
+pub(crate) async fn is_being_paid(
+    cx: &Context,
+    id: &BasketId,
+    hold: &api::GetHoldResponse,
+) -> bool {
     for other in cookie::without(cx, |other| other == id) {
         let started = other
             .id
@@ -131,7 +135,7 @@ pub async fn is_being_paid(cx: &Context, id: &BasketId, hold: &api::GetHoldRespo
 
 /// Changes a hold, and returns its seats. A key that was used before has no effect, so the return to an earlier choice
 /// needs a new one.
-pub async fn replace_choice(
+pub(crate) async fn replace_choice(
     cx: &Context,
     id: &BasketId,
     before: &api::GetHoldResponse,

@@ -7,7 +7,7 @@ use crate::offer;
 use crate::prelude::*;
 
 /// Says before payment that a basket's tickets depend on a group.
-pub async fn condition_notice(cx: &Context, held: &HeldBasket) -> Markup {
+pub(crate) async fn condition_notice(cx: &Context, held: &HeldBasket) -> Markup {
     if !held.sale.offer.has_groups {
         return html! {};
     }
@@ -27,7 +27,7 @@ pub async fn condition_notice(cx: &Context, held: &HeldBasket) -> Markup {
 }
 
 /// Redirects to the order, unless it waits for its group.
-pub async fn show_or_redirect(cx: &Context, basket: &Basket, order_id: Bytes) -> Reply {
+pub(crate) async fn show_or_redirect(cx: &Context, basket: &Basket, order_id: Bytes) -> Reply {
     let (event_id, order) = (basket.id.event_id, basket.order_path(cx, &order_id));
     let has_no_groups = offer::load(cx, event_id)
         .await

@@ -20,7 +20,7 @@ use crate::queue::{Gate, gate};
 /// The member class to which a price list gives its season discount.
 const SEASON_MEMBER: &str = "season";
 /// Has the ID of a hold and its renewal code, so that the hold can be placed again after it expires.
-pub const RENEWAL_COOKIE: &str = "renewal";
+pub(crate) const RENEWAL_COOKIE: &str = "renewal";
 const GROUP_CHARS_MAX: usize = 64;
 
 #[derive(Clone, Default)]
@@ -85,7 +85,7 @@ pub async fn place(cx: &Context, mut selection: Selection) -> Result<String, Err
 }
 
 /// Runs a picker's handler. After a price rise it runs again, to show the same refusal beside the new prices.
-pub async fn with_current_prices<F: Future<Output = Reply>>(
+pub(crate) async fn with_current_prices<F: Future<Output = Reply>>(
     cx: Context,
     handler: fn(Context) -> F,
 ) -> Reply {
@@ -99,7 +99,7 @@ pub async fn with_current_prices<F: Future<Output = Reply>>(
 /// Moves a reservation of the waiting list into this browser's basket, and returns the checkout's full path.
 ///
 /// The hold gets a new ID, because an ID leads to its order, and also dates the idempotency keys of its payments.
-pub async fn adopt(
+pub(crate) async fn adopt(
     cx: &Context,
     event_id: u64,
     place_id: Bytes,
@@ -475,7 +475,7 @@ async fn check_size(cx: &Context, basket: &Basket, lines: &[api::HoldLine]) -> R
     }
 }
 
-pub fn count_tickets(lines: &[api::HoldLine]) -> u32 {
+pub(crate) fn count_tickets(lines: &[api::HoldLine]) -> u32 {
     use api::hold_line::Line;
     let counts = lines
         .iter()

@@ -69,7 +69,7 @@ impl UnpaidHolds {
         Ok(UnpaidHolds(entries.lock_owned().await))
     }
 
-    pub fn latest_of(&self, browser: [u8; 16]) -> Option<BasketId> {
+    pub(crate) fn latest_of(&self, browser: [u8; 16]) -> Option<BasketId> {
         self.0
             .iter()
             .rfind(|entry| entry.browser == Some(browser))
@@ -155,7 +155,7 @@ pub fn too_many(cx: &Context, max: u32) -> Error {
 }
 
 /// Returns whether paper tickets would arrive by the start or, for an event that is running, by its end.
-pub fn can_post(held: &HeldBasket) -> bool {
+pub(crate) fn can_post(held: &HeldBasket) -> bool {
     let (offer, event, now_ms) = (&held.sale.offer, &held.dated_event, held.hold.now_ms as i64);
     let arrives_ms = now_ms.saturating_add_unsigned(offer.post_cutoff_ms);
     let is_in_time = match event.starts_at_ms {
@@ -168,7 +168,7 @@ pub fn can_post(held: &HeldBasket) -> bool {
 
 /// Runs a request that tries `codes` new promo codes. They count against the client's rate limit only if one is
 /// unknown.
-pub async fn limit_code_attempts<T>(
+pub(crate) async fn limit_code_attempts<T>(
     cx: &Context,
     codes: usize,
     request: impl Future<Output = Result<T, Error>>,
@@ -190,7 +190,7 @@ pub async fn limit_code_attempts<T>(
 }
 
 /// Runs an order that takes no money now, and so could flood an inbox or empty a hall. It counts unless it is refused.
-pub async fn limit_free_order<T>(
+pub(crate) async fn limit_free_order<T>(
     cx: &Context,
     basket: &Basket,
     email: &str,

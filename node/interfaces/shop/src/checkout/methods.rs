@@ -8,7 +8,11 @@ pub const BANK_TRANSFER: &str = "bank_transfer";
 const OPTION_BYTES_MAX: usize = 200;
 
 /// Returns a radio button for each provider. The first is selected unless another is `chosen`.
-pub fn provider_choices(cx: &Context, providers: &[api::ProviderOffer], chosen: &str) -> Markup {
+pub(crate) fn provider_choices(
+    cx: &Context,
+    providers: &[api::ProviderOffer],
+    chosen: &str,
+) -> Markup {
     let chosen = providers
         .iter()
         .position(|it| it.name == chosen)
@@ -48,7 +52,7 @@ fn period(cx: &Context, ms: u64) -> String {
 }
 
 /// Returns the options that open the provider's page in the buyer's language, with the email address filled in.
-pub fn page_options<T: FromIterator<(String, String)>>(cx: &Context, email: &str) -> T {
+pub(crate) fn page_options<T: FromIterator<(String, String)>>(cx: &Context, email: &str) -> T {
     let language = cx.reader_tag();
     [("language", language.as_str()), ("email", email)]
         .into_iter()

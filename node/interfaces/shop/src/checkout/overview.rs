@@ -55,11 +55,11 @@ impl Overview {
         overview
     }
 
-    pub fn live_parts(&self) -> usize {
+    pub(crate) fn live_parts(&self) -> usize {
         self.baskets.iter().map(Vec::len).sum()
     }
 
-    pub fn basket_with(&self, id: &BasketId) -> Option<Basket> {
+    pub(crate) fn basket_with(&self, id: &BasketId) -> Option<Basket> {
         self.baskets
             .iter()
             .map(|parts| join(parts))
@@ -144,7 +144,7 @@ fn conflict(one: &[Part], other: &[Part]) -> Option<&'static str> {
 }
 
 /// Tells the buyer on a basket's page about the holds that it does not include.
-pub async fn notices(cx: &Context, basket: &Basket) -> Markup {
+pub(crate) async fn notices(cx: &Context, basket: &Basket) -> Markup {
     if cookie::without(cx, |id| basket.contains(id)).is_empty() {
         return html! {};
     }

@@ -82,7 +82,7 @@ pub async fn enter(cx: &Context, part: &Basket, code: &str) -> bool {
 }
 
 /// Returns whether the request's `code` is a referral code. `attach` gives it to the hold later.
-pub async fn has_referral_code(cx: &Context, event_id: u64) -> bool {
+pub(crate) async fn has_referral_code(cx: &Context, event_id: u64) -> bool {
     let links = [(event_id, cx.value("code").to_owned())];
     attach_to_hold(cx, event_id, Bytes::new(), &links).await
 }

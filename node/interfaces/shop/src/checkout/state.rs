@@ -107,7 +107,7 @@ impl HeldBasket {
         Ok(())
     }
 
-    pub async fn read_part(cx: &Context, basket: &Basket) -> Result<HeldBasket, Error> {
+    pub(crate) async fn read_part(cx: &Context, basket: &Basket) -> Result<HeldBasket, Error> {
         let id = &basket.id;
         let mut hold = id.read(cx, id.event_id).await?;
         let mut price = hold
@@ -191,7 +191,7 @@ impl HeldBasket {
     }
 
     /// Returns the part that expires first.
-    pub fn soonest(&self) -> &HeldBasket {
+    pub(crate) fn soonest(&self) -> &HeldBasket {
         self.parts()
             .min_by_key(|it| it.hold.deadline_ms)
             .unwrap_or(self)
@@ -227,7 +227,7 @@ impl HeldBasket {
     }
 
     /// Returns whether a voucher pays that is valid only in this event.
-    pub fn has_own_voucher(&self) -> bool {
+    pub(crate) fn has_own_voucher(&self) -> bool {
         self.credit > 0 && self.gift_card.is_none() && self.hold.basket.is_none()
     }
 
@@ -240,13 +240,13 @@ impl HeldBasket {
         cx.money(amount, &self.price.currency, self.price.decimals)
     }
 
-    pub fn remaining_ms(&self) -> u64 {
+    pub(crate) fn remaining_ms(&self) -> u64 {
         self.hold.deadline_ms.saturating_sub(self.hold.now_ms)
     }
 
     /// Returns the time that one extension adds: a tenth of the total extension that the event allows, within fixed
     /// bounds.
-    pub fn extension_ms(&self) -> u64 {
+    pub(crate) fn extension_ms(&self) -> u64 {
         // The engine measures the new TTL from when the call arrives, so stay short of the latest allowed deadline.
         const MARGIN_MS: u64 = 5_000;
         let offer = &self.sale.offer;
@@ -263,7 +263,7 @@ impl HeldBasket {
 }
 
 /// Returns the payment methods that pay into the same account for all of these events.
-pub fn common_providers(parts: &[&HeldBasket]) -> Vec<api::ProviderOffer> {
+pub(crate) fn common_providers(parts: &[&HeldBasket]) -> Vec<api::ProviderOffer> {
     let first = &parts[0].sale.offer;
     let mut providers = first.providers.clone();
     for offer in parts[1..].iter().map(|it| &it.sale.offer) {
@@ -318,7 +318,7 @@ fn add_price(sum: &mut api::Price, price: &api::Price) {
 }
 
 /// Adds up amounts by name.
-pub fn add_parts(sums: &mut Vec<api::PricePart>, parts: &[api::PricePart]) {
+pub(crate) fn add_parts(sums: &mut Vec<api::PricePart>, parts: &[api::PricePart]) {
     for part in parts {
         match sums.iter_mut().find(|sum| sum.name == part.name) {
             Some(sum) => sum.amount += part.amount,
@@ -339,7 +339,7 @@ async fn apply_voucher(
 }
 
 /// Returns what a voucher would pay, or `None` if the code is neither a usable voucher nor a gift card.
-pub async fn voucher_quote(
+pub(crate) async fn voucher_quote(
     cx: &Context,
     basket: &Basket,
     code: &str,
@@ -357,7 +357,7 @@ pub fn is_pending(hold: &api::GetHoldResponse) -> bool {
     open.is_some_and(|payment| payment.state() == api::PaymentState::Processing)
 }
 
-pub fn is_hold_gone(refusal: &Refusal) -> bool {
+pub(crate) fn is_hold_gone(refusal: &Refusal) -> bool {
     [
         "HOLD_EXPIRED",
         "HOLD_RELEASED",

@@ -21,7 +21,7 @@ fn checking(cx: &Context, state: &str, hint: &str) -> Markup {
     }
 }
 
-pub async fn settling(cx: &Context, basket: &Basket) -> Reply {
+pub(crate) async fn settling(cx: &Context, basket: &Basket) -> Reply {
     let page = summary::page(cx, basket, cx.t("checkout.checking"));
     page.narrow()
         .head(refresh())

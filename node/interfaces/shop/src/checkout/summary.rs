@@ -44,7 +44,7 @@ pub fn title(cx: &Context, event: &api::Event) -> String {
     }
 }
 
-pub async fn title_of(cx: &Context, part: &Basket) -> String {
+pub(crate) async fn title_of(cx: &Context, part: &Basket) -> String {
     match offer::load(cx, part.id.event_id).await {
         Ok(sale) => title(cx, &sale.event),
         Err(_) => cx.t("basket.some_event").to_owned(),
@@ -52,7 +52,7 @@ pub async fn title_of(cx: &Context, part: &Basket) -> String {
 }
 
 /// Says that the buyer's latest choice is not in the basket, if that is so.
-pub fn unused_choice_notice(cx: &Context) -> Markup {
+pub(crate) fn unused_choice_notice(cx: &Context) -> Markup {
     match cx.value("note") {
         "paying" => ui::notice(Tone::Warning, cx.t("basket.not_changed")),
         "not_added" => ui::notice(Tone::Warning, cx.t("basket.not_added")),
@@ -95,7 +95,7 @@ pub fn timer(cx: &Context, held: &HeldBasket) -> Markup {
     }
 }
 
-pub fn seat_name(cx: &Context, held: &HeldBasket, ticket: &api::HeldTicket) -> String {
+pub(crate) fn seat_name(cx: &Context, held: &HeldBasket, ticket: &api::HeldTicket) -> String {
     let name = held.sale.seat_name(cx, ticket);
     let seat = held.seat(ticket.section, ticket.seat);
     match seat.map(|seat| plan::attributes(cx, seat)) {
@@ -210,7 +210,7 @@ fn items(cx: &Context, basket: &Basket, held: &HeldBasket, total: &Markup) -> Ma
 }
 
 /// Reports money that arrived for a basket but bought no tickets.
-pub async fn unused_payment_notice(
+pub(crate) async fn unused_payment_notice(
     cx: &Context,
     basket: &Basket,
     payments: &[api::Payment],

@@ -65,7 +65,11 @@ pub async fn explain(visit: &PickerRequest, inventory: &api::GetInventoryRespons
 
 /// Restricts an invited visitor to the group's ticket types and add-ons. Other tickets can be added to the basket
 /// later.
-pub fn restrict(cx: &Context, inventory: &api::GetInventoryResponse, products: &mut [Product]) {
+pub(crate) fn restrict(
+    cx: &Context,
+    inventory: &api::GetInventoryResponse,
+    products: &mut [Product],
+) {
     let is_invited = !cx.value("group").is_empty() && cx.value("basket").is_empty();
     let Some(terms) = inventory.groups.as_ref().filter(|_| is_invited) else {
         return;
@@ -79,7 +83,7 @@ pub fn restrict(cx: &Context, inventory: &api::GetInventoryResponse, products: &
 }
 
 /// Remembers an invitation while its visitor is in the waiting room.
-pub fn keep_invitation(cx: &Context, event_id: u64) {
+pub(crate) fn keep_invitation(cx: &Context, event_id: u64) {
     let group = cx.value("group");
     if (1..=NAME_BYTES_MAX).contains(&group.len()) {
         cx.set_cookie(COOKIE, &cx.seal(COOKIE, &(event_id, group), u64::MAX), None);
@@ -87,7 +91,7 @@ pub fn keep_invitation(cx: &Context, event_id: u64) {
 }
 
 /// Returns the path of the invitation with which an admitted visitor came, once.
-pub fn resume_invitation(cx: &Context, event_id: u64) -> Option<String> {
+pub(crate) fn resume_invitation(cx: &Context, event_id: u64) -> Option<String> {
     let (invited_to, group): (u64, String) = cx.unseal(COOKIE, cx.cookie(COOKIE)?).ok()?;
     if invited_to != event_id || cx.is_post() {
         return None;

@@ -14,7 +14,7 @@ use super::visit::{PickerRequest, count};
 use crate::prelude::*;
 
 /// Up to this number, the page says how many tickets are left.
-pub const LOW_STOCK_THRESHOLD: u32 = 10;
+pub(crate) const LOW_STOCK_THRESHOLD: u32 = 10;
 /// The limit of the API. A category with more sections is searched as a whole.
 const LISTED_SECTIONS_MAX: usize = 100;
 
@@ -360,7 +360,7 @@ pub fn lines(cx: &Context, products: &[Product]) -> Result<Vec<api::HoldLine>, E
 
 /// Adds the names of the affected products to a `SOLD_OUT` error, in which the engine reports only how many tickets are
 /// left.
-pub fn explain_shortage(cx: &Context, products: &[Product], error: Error) -> Error {
+pub(crate) fn explain_shortage(cx: &Context, products: &[Product], error: Error) -> Error {
     let refusal = match &error {
         Error::Refused(refusal) if refusal.is("SOLD_OUT") => refusal,
         _ => return error,
@@ -388,7 +388,7 @@ pub fn explain_shortage(cx: &Context, products: &[Product], error: Error) -> Err
 }
 
 /// Returns the total of the posted steppers at the prices that the form showed, if it showed all of them.
-pub fn shown_total(cx: &Context) -> Option<i64> {
+pub(crate) fn shown_total(cx: &Context) -> Option<i64> {
     let (mut total, mut order_fees) = (0_i64, 0);
     let fields = cx.fields().iter();
     for (field, _) in fields.filter(|(field, _)| field.starts_with("n.")) {

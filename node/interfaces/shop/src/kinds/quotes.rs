@@ -37,7 +37,7 @@ async fn quote_one(
 }
 
 /// Replaces the cheapest trip's price with this trip's. If the quote fails, the price first appears at checkout.
-pub async fn set_fares(visit: &PickerRequest, trip: &api::Trip, products: &mut [Product]) {
+pub(crate) async fn set_fares(visit: &PickerRequest, trip: &api::Trip, products: &mut [Product]) {
     for product in products {
         for at in 0..product.prices.len() {
             let request = api::QuoteTicketsRequest {

@@ -14,7 +14,7 @@ use crate::prelude::*;
 type Days = BTreeMap<Date, BTreeMap<u64, u32>>;
 
 /// Returns the calendar, and the start of the slot that the buyer has chosen.
-pub fn calendar(
+pub(crate) fn calendar(
     visit: &PickerRequest,
     inventory: &api::GetInventoryResponse,
 ) -> (Markup, Option<u64>) {

@@ -35,7 +35,7 @@ fn stop_time(
     crate::timetable::time(&request.cx, &request.sale.event, line, stop)
 }
 
-pub fn chooser(request: &PickerRequest, line: &api::GetInventoryResponse) -> Markup {
+pub(crate) fn chooser(request: &PickerRequest, line: &api::GetInventoryResponse) -> Markup {
     let cx = &request.cx;
     let option = |(at, stop): (usize, &String)| {
         let name = request.name(stop);
@@ -87,7 +87,7 @@ pub fn chooser(request: &PickerRequest, line: &api::GetInventoryResponse) -> Mar
     }
 }
 
-pub fn timetable(request: &PickerRequest, line: &api::GetInventoryResponse) -> Markup {
+pub(crate) fn timetable(request: &PickerRequest, line: &api::GetInventoryResponse) -> Markup {
     let ends = chosen_stops(&request.cx, line);
     html! {
         @if !line.stops.is_empty() {

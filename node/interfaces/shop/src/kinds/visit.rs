@@ -8,7 +8,7 @@ use crate::queue::{Gate, gate};
 
 /// The parameters that every link and form of a picker passes on: the basket being added to, a group invitation, the
 /// visitor's queue token (`place`) and a promo code.
-pub const STICKY_PARAMS: [&str; 4] = ["basket", "group", "place", "code"];
+pub(crate) const STICKY_PARAMS: [&str; 4] = ["basket", "group", "place", "code"];
 
 /// One request for an event's picker.
 pub struct PickerRequest {
@@ -108,13 +108,13 @@ impl PickerRequest {
     }
 
     /// Returns whether a quote failed only because the typed code is a referral code, and then leaves it out of quotes.
-    pub async fn accept_referral(&mut self, error: &Error) -> bool {
+    pub(crate) async fn accept_referral(&mut self, error: &Error) -> bool {
         self.is_referred = matches!(error, Error::Refused(it) if it.is("UNKNOWN_CODE"))
             && has_referral_code(&self.cx, self.event_id()).await;
         self.is_referred
     }
 
-    pub fn code_field(&self, is_expanded: bool) -> Markup {
+    pub(crate) fn code_field(&self, is_expanded: bool) -> Markup {
         let (cx, has_code) = (&self.cx, !self.cx.value("code").is_empty());
         html! {
             @if self.sale.offer.takes_codes || has_code {
@@ -130,7 +130,7 @@ impl PickerRequest {
     }
 
     /// Ends a form with its button, beside `total`.
-    pub fn submit_bar(&self, problem: Option<&Problem>, total: Markup) -> Markup {
+    pub(crate) fn submit_bar(&self, problem: Option<&Problem>, total: Markup) -> Markup {
         html! {
             @if let Some(total) = problem.and_then(|problem| problem.new_total) {
                 input type="hidden" name="accepted" value=(total);

@@ -65,7 +65,7 @@ fn can_redirect_paper(order: &Order) -> bool {
 
 /// Opens the contact of an order whose payment is awaited. A basket knows only the order's first link, so a later one
 /// that this browser has opened counts too.
-pub async fn open_awaited(cx: &Context, link: OrderLink) -> Result<Order, Error> {
+pub(crate) async fn open_awaited(cx: &Context, link: OrderLink) -> Result<Order, Error> {
     let is_later = |it: &OrderLink| {
         !link.is_replacement() && it.is_replacement() && it.order_id == link.order_id
     };
@@ -83,7 +83,7 @@ pub async fn open_awaited(cx: &Context, link: OrderLink) -> Result<Order, Error>
 }
 
 /// Shows the address that an awaited order's tickets will go to.
-pub fn awaited_card(cx: &Context, order: &Order) -> Markup {
+pub(crate) fn awaited_card(cx: &Context, order: &Order) -> Markup {
     html! {
         @if !order.contact.mail.is_empty() {
             section.card id="contact" {
@@ -109,7 +109,7 @@ async fn open_editable(cx: &Context) -> Result<Order, Error> {
     })
 }
 
-pub async fn address_page(cx: Context) -> Reply {
+pub(crate) async fn address_page(cx: Context) -> Reply {
     let order = open_editable(&cx).await?;
     if let Some(redirect) = order.require_owner(&cx) {
         return Ok(redirect);
@@ -213,7 +213,7 @@ async fn reissue(cx: &Context, order: &Order) -> Result<(), Error> {
     Ok(())
 }
 
-pub async fn billing_page(cx: Context) -> Reply {
+pub(crate) async fn billing_page(cx: Context) -> Reply {
     let order = open_editable(&cx).await?;
     if let Some(redirect) = order.require_owner(&cx) {
         return Ok(redirect);

@@ -18,7 +18,7 @@ fn title(cx: &Context, document: &api::Invoice) -> &'static str {
     }
 }
 
-pub fn request_title(cx: &Context, order: &Order) -> &'static str {
+pub(crate) fn request_title(cx: &Context, order: &Order) -> &'static str {
     if order.contact.invoice_to.is_empty() {
         cx.t("orders.invoice.request")
     } else {
@@ -70,7 +70,7 @@ pub async fn links(cx: &Context, link: OrderLink, event_ids: Vec<u64>) -> Markup
 }
 
 /// Offers the invoices of an order whose bank transfer is awaited, if the seller can issue any.
-pub async fn advance_card(cx: &Context, order: &Order, event_ids: Vec<u64>) -> Markup {
+pub(crate) async fn advance_card(cx: &Context, order: &Order, event_ids: Vec<u64>) -> Markup {
     let seller = cx.profile(order.link.event_id, cx.language()).await;
     if order.contact.mail.is_empty() || seller.vat_number.is_empty() || seller.address.is_empty() {
         return html! {};

@@ -16,11 +16,11 @@ const ROWS_MAX: usize = 177;
 static ROW_STARTS: LazyLock<[String; ROWS_MAX]> =
     LazyLock::new(|| std::array::from_fn(|y| format!("M{QUIET_ZONE} {}.5", QUIET_ZONE + y)));
 
-pub fn static_code(code: &str, label: &str) -> Option<Markup> {
+pub(crate) fn static_code(code: &str, label: &str) -> Option<Markup> {
     draw(&Matrix::new(code.as_bytes())?, label)
 }
 
-pub fn text_code(text: &str, label: &str) -> Option<Markup> {
+pub(crate) fn text_code(text: &str, label: &str) -> Option<Markup> {
     static_code(text, label).filter(|_| text.len() <= TEXT_BYTES_MAX)
 }
 

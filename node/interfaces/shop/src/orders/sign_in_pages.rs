@@ -68,7 +68,7 @@ fn is_own_page(path: &str) -> bool {
         && Language::all().any(|language| path.starts_with(&format!("/{}/", language.code())))
 }
 
-pub fn address_form(cx: &Context, error: Option<&str>) -> Markup {
+pub(crate) fn address_form(cx: &Context, error: Option<&str>) -> Markup {
     cx.form(sign_in::url(cx, &next(cx), event_id(cx)), html! {
         (Field::new(cx, "email", cx.t("sign_in.email")).kind("email").autocomplete("email").required().max(254).error(error))
         button.button.primary.wide { (cx.t("sign_in.send")) }
@@ -76,7 +76,7 @@ pub fn address_form(cx: &Context, error: Option<&str>) -> Markup {
     })
 }
 
-pub async fn address_page(cx: Context) -> Reply {
+pub(crate) async fn address_page(cx: Context) -> Reply {
     show_address_page(&cx, None).await
 }
 
@@ -193,7 +193,7 @@ fn check_code(cx: &Context, email: &str) -> Result<(), Error> {
         .ok_or_else(|| Error::Invalid(cx.t("sign_in.bad_code").into()))
 }
 
-pub async fn code_page(cx: Context) -> Reply {
+pub(crate) async fn code_page(cx: Context) -> Reply {
     let attempt: Attempt = cx.unseal("sign-in code", cx.param("token"))?;
     let error = match cx.is_post().then(|| check_code(&cx, &attempt.email)) {
         None => None,
@@ -220,7 +220,7 @@ pub async fn code_page(cx: Context) -> Reply {
 }
 
 /// Opening the link changes nothing, because email scanners open links too.
-pub async fn link_page(cx: Context) -> Reply {
+pub(crate) async fn link_page(cx: Context) -> Reply {
     let attempt: Attempt = cx.unseal("sign-in link", cx.param("token"))?;
     let is_valid = valid_minutes(now_ms()).contains(&attempt.minute);
     if is_valid && cx.is_post() {
@@ -244,7 +244,7 @@ pub async fn link_page(cx: Context) -> Reply {
     show(&cx, attempt.event_id, title, !is_valid, body).await
 }
 
-pub async fn sign_out(cx: Context) -> Reply {
+pub(crate) async fn sign_out(cx: Context) -> Reply {
     sign_in::end_session(&cx);
     recent::clear(&cx);
     cx.set_cookie(crate::page::BASKET_COOKIE, "", Some(Duration::ZERO));

@@ -197,7 +197,7 @@ async fn for_wallet(
     Ok((link.event_id, found.order_id, place))
 }
 
-pub async fn apple_pass(cx: Context) -> Reply {
+pub(crate) async fn apple_pass(cx: Context) -> Reply {
     let (event_id, order_id, place) =
         for_wallet(&cx, |found| found.details.has_apple_wallet).await?;
     let request = api::GetApplePassRequest {
@@ -212,7 +212,7 @@ pub async fn apple_pass(cx: Context) -> Reply {
         .download(&format!("ticket-{place}.pkpass")))
 }
 
-pub async fn google_pass(cx: Context) -> Reply {
+pub(crate) async fn google_pass(cx: Context) -> Reply {
     let (event_id, order_id, place) =
         for_wallet(&cx, |found| found.details.has_google_wallet).await?;
     let request = api::GetGooglePassRequest {

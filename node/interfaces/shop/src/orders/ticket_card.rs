@@ -90,7 +90,7 @@ pub fn gift_card(cx: &Context, event: &api::Event, ticket: &api::Ticket, value: 
     }
 }
 
-pub fn static_code(cx: &Context, ticket: &api::Ticket) -> Markup {
+pub(crate) fn static_code(cx: &Context, ticket: &api::Ticket) -> Markup {
     let code = Some(&ticket.season_code).filter(|code| !code.is_empty());
     html! { div.qr { (qr::static_code(code.unwrap_or(&ticket.code), cx.t("orders.ticket.code")).unwrap_or_default()) } }
 }
@@ -100,7 +100,11 @@ pub fn type_name(cx: &Context, event: &api::Event, ticket: &api::Ticket) -> Stri
 }
 
 /// `path` is the ticket's page. The links need no cookie, because phones fetch passes outside the browser.
-pub fn wallet_buttons(cx: &Context, details: &api::GetOrderDetailsResponse, path: &str) -> Markup {
+pub(crate) fn wallet_buttons(
+    cx: &Context,
+    details: &api::GetOrderDetailsResponse,
+    path: &str,
+) -> Markup {
     html! {
         @if details.has_apple_wallet {
             a.button.small href={ (path) "/apple" } { (ui::icon("wallet")) (cx.t("orders.ticket.apple")) }

@@ -164,7 +164,7 @@ impl Choice {
 }
 
 /// Returns a seat as the value of a form field.
-pub fn seat_value(seat: api::SeatRef) -> String {
+pub(crate) fn seat_value(seat: api::SeatRef) -> String {
     format!("{}.{}", seat.section, seat.seat)
 }
 

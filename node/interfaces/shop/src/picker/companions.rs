@@ -5,10 +5,10 @@ use crate::plan::Plan;
 use crate::plan::availability::Availability;
 use crate::prelude::*;
 
-pub const COMPANIONS_MAX: u32 = 3;
+pub(crate) const COMPANIONS_MAX: u32 = 3;
 
 /// Rejects a companion seat that is chosen alone while the wheelchair space beside it is still available.
-pub async fn check_companions(
+pub(crate) async fn check_companions(
     cx: &Context,
     sale: &Sale,
     plan: &Plan,

@@ -87,7 +87,7 @@ impl Availability {
     }
 
     /// Keeps only the seats that `other` has too.
-    pub fn intersect(&mut self, other: &Availability) {
+    pub(crate) fn intersect(&mut self, other: &Availability) {
         for (at, bits) in self.0.iter_mut().enumerate() {
             let mut others = other.0.get(at).into_iter().flatten();
             bits.iter_mut()

@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 use crate::prelude::*;
 
 /// Raise this with every change of the format, because browsers keep a plan for ever.
-pub const FORMAT: u32 = 2;
+pub(crate) const FORMAT: u32 = 2;
 /// Positions are rounded to this fraction of the usual distance between seats.
 const STEPS_PER_SEAT: f64 = 24.0;
 
@@ -54,7 +54,7 @@ pub fn encode(map: &api::SeatMap) -> Value {
 }
 
 /// Returns the median distance from a seat to the next.
-pub fn usual_distance(seats: &[&api::Seat]) -> f64 {
+pub(crate) fn usual_distance(seats: &[&api::Seat]) -> f64 {
     let distances = seats
         .windows(2)
         .map(|pair| (pair[0].x - pair[1].x).hypot(pair[0].y - pair[1].y));

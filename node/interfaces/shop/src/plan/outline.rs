@@ -9,9 +9,9 @@ use crate::prelude::*;
 /// The longer side of a picture, in its own units.
 const SIDE: f64 = 600.0;
 /// Seats that are closer than this are drawn as areas, on a grid of this size.
-pub const CELL: i32 = 6;
+pub(crate) const CELL: i32 = 6;
 /// Visible on both a light and a dark page.
-pub const GREY: &str = "#8b8a9b";
+pub(crate) const GREY: &str = "#8b8a9b";
 const CORNERS_MAX: usize = 1_000;
 
 /// Maps a part of a plan onto a picture.
@@ -25,7 +25,7 @@ pub struct Frame {
 }
 
 impl Frame {
-    pub fn of_plan(map: &api::SeatMap) -> Frame {
+    pub(crate) fn of_plan(map: &api::SeatMap) -> Frame {
         let seats = Vec::from_iter(map.sections.iter().flat_map(seats));
         let mut points = areas(map).concat();
         points.extend(seats.iter().map(|seat| [seat.x, seat.y]));
@@ -33,7 +33,7 @@ impl Frame {
         Frame::around(&points, usual_distance(&seats))
     }
 
-    pub fn around(points: &[[f64; 2]], pitch: f64) -> Frame {
+    pub(crate) fn around(points: &[[f64; 2]], pitch: f64) -> Frame {
         let bound = |pick: fn(f64, f64) -> f64| {
             [0_usize, 1].map(|axis| points.iter().map(|it| it[axis]).reduce(pick).unwrap_or(0.0))
         };
@@ -59,7 +59,7 @@ impl Frame {
         (self.pitch * self.scale * 0.75) as i32
     }
 
-    pub fn view_box(&self) -> String {
+    pub(crate) fn view_box(&self) -> String {
         format!("0 0 {} {}", self.size[0], self.size[1])
     }
 
@@ -74,7 +74,7 @@ impl Frame {
     }
 
     /// Returns a closed path with at most `corners_max` of the corners.
-    pub fn polygon(&self, corners: &[[f64; 2]], corners_max: usize) -> String {
+    pub(crate) fn polygon(&self, corners: &[[f64; 2]], corners_max: usize) -> String {
         let kept = corners
             .iter()
             .step_by(corners.len().div_ceil(corners_max).max(1));

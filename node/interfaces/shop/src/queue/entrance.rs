@@ -15,7 +15,7 @@ use crate::sign_in;
 const RELOAD_WITHIN_S: u64 = 6 * 3600;
 const CODE_BYTES_MAX: usize = 64;
 
-pub async fn public_page(cx: Context) -> Reply {
+pub(crate) async fn public_page(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
     match Overview::load(&cx, event_id).await? {
         Some(overview) => show(&cx, &overview, false, None).await,
@@ -24,7 +24,7 @@ pub async fn public_page(cx: Context) -> Reply {
 }
 
 /// Redirects a visitor who is already queued to their status page. A `place` parameter asks to join again instead.
-pub async fn private_page(cx: Context) -> Reply {
+pub(crate) async fn private_page(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
     let Some(overview) = Overview::load(&cx, event_id).await? else {
         return cx.redirect(format!("/e/{event_id}"));

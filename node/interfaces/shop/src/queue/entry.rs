@@ -36,16 +36,16 @@ pub struct Guest {
 }
 
 impl Entry {
-    pub fn from_path(cx: &Context) -> Result<Entry, Error> {
+    pub(crate) fn from_path(cx: &Context) -> Result<Entry, Error> {
         cx.unseal(PURPOSE, cx.param("token"))
     }
 
     /// Reads the token from the `place` parameter, or else from the cookie.
-    pub fn from_request(cx: &Context, event_id: u64) -> Option<Entry> {
+    pub(crate) fn from_request(cx: &Context, event_id: u64) -> Option<Entry> {
         Entry::read(cx, event_id, cx.value("place")).or_else(|| Entry::from_cookie(cx, event_id))
     }
 
-    pub fn from_cookie(cx: &Context, event_id: u64) -> Option<Entry> {
+    pub(crate) fn from_cookie(cx: &Context, event_id: u64) -> Option<Entry> {
         Entry::read(cx, event_id, cx.cookie(&cookie_name(event_id))?)
     }
 
@@ -70,7 +70,7 @@ impl Entry {
     }
 
     /// Returns a path that makes the page ask the engine for the visitor's status instead of estimating it.
-    pub fn exact_status_path(&self, cx: &Context) -> String {
+    pub(crate) fn exact_status_path(&self, cx: &Context) -> String {
         format!("{}?check=1", self.path(cx))
     }
 
@@ -81,7 +81,7 @@ impl Entry {
             .unwrap_or_default()
     }
 
-    pub fn visitor_key(&self) -> Bytes {
+    pub(crate) fn visitor_key(&self) -> Bytes {
         Bytes::copy_from_slice(&self.visitor)
     }
 

@@ -11,12 +11,12 @@ use crate::sign_in;
 const LINK_BYTES_MAX: usize = 1_000;
 
 /// Returns a key that reveals nothing about its source, and cannot be linked across events.
-pub fn pseudonym(cx: &Context, purpose: &str, event_id: u64, source: &[u8]) -> [u8; 16] {
+pub(crate) fn pseudonym(cx: &Context, purpose: &str, event_id: u64, source: &[u8]) -> [u8; 16] {
     let hash = cx.keyed_hash(purpose, &[&event_id.to_be_bytes(), source]);
     std::array::from_fn(|at| hash[at])
 }
 
-pub fn anonymous_key(cx: &Context, event_id: u64) -> [u8; 16] {
+pub(crate) fn anonymous_key(cx: &Context, event_id: u64) -> [u8; 16] {
     pseudonym(cx, "queue visitor", event_id, &cx.buyer())
 }
 
@@ -43,7 +43,7 @@ fn request(cx: &Context, entry: &Entry, email: &str) -> api::JoinRequest {
 }
 
 /// Keeps the visitor's place, or takes a new one at the back if their turn is over. `email` may be empty.
-pub async fn take_place(cx: &Context, entry: &mut Entry, email: &str) -> Result<(), Error> {
+pub(crate) async fn take_place(cx: &Context, entry: &mut Entry, email: &str) -> Result<(), Error> {
     let mut request = request(cx, entry, email);
     let mut place = batch::join(cx, &request).await?;
     if matches!(place.phase(), VisitorPhase::Served | VisitorPhase::Expired) {
@@ -65,7 +65,7 @@ pub async fn take_place(cx: &Context, entry: &mut Entry, email: &str) -> Result<
 }
 
 /// Asks for an email, with a link to this place, when the visitor is admitted.
-pub async fn add_contact(cx: &Context, entry: &mut Entry, email: &str) -> Result<(), Error> {
+pub(crate) async fn add_contact(cx: &Context, entry: &mut Entry, email: &str) -> Result<(), Error> {
     if sign_in::email(cx).as_deref() != Some(email) {
         sign_in::limit_emails(cx, email)?;
     }
@@ -108,12 +108,12 @@ pub fn contact(cx: &Context, email: &str, link: String) -> api::Contact {
     }
 }
 
-pub fn read_email(cx: &Context) -> Result<String, Error> {
+pub(crate) fn read_email(cx: &Context) -> Result<String, Error> {
     sign_in::normalize_email(cx.value("email"))
         .ok_or_else(|| Error::Invalid(cx.t("queue.email_invalid").to_owned()))
 }
 
-pub fn read_party_size(cx: &Context, max: u32) -> Result<u32, Error> {
+pub(crate) fn read_party_size(cx: &Context, max: u32) -> Result<u32, Error> {
     let party = if cx.has("party") {
         cx.number("party")
     } else {

@@ -5,7 +5,7 @@ use crate::prelude::*;
 use crate::sign_in::half_width;
 
 /// These limits keep the queue token short enough for a cookie and for the link in an email.
-pub const GUESTS_MAX: u32 = 10;
+pub(crate) const GUESTS_MAX: u32 = 10;
 const NAME_BYTES_MAX: usize = 100;
 const DOCUMENT_BYTES_MAX: usize = 32;
 

@@ -28,7 +28,7 @@ pub async fn json(cx: Context) -> Reply {
 }
 
 /// Returns how long a lobby may stay cached if its draw is near. Nobody can buy until the shop has seen the draw.
-pub fn ttl_near_draw(room: &api::Room, now_ms: u64) -> Option<Duration> {
+pub(crate) fn ttl_near_draw(room: &api::Room, now_ms: u64) -> Option<Duration> {
     let is_near = room.opens_at_ms.abs_diff(now_ms) < NEAR_DRAW_MS;
     let left = Duration::from_millis(room.opens_at_ms.saturating_sub(now_ms));
     (room.phase() == RoomPhase::Lobby && is_near).then_some(left.max(TTL_MIN))
@@ -134,7 +134,7 @@ impl Overview {
     }
 
     /// Links to the resale offers once the event has sold out. They can be bought without waiting for admission.
-    pub async fn resale_link(&self, cx: &Context) -> Markup {
+    pub(crate) async fn resale_link(&self, cx: &Context) -> Markup {
         let event = self.event();
         let is_shown = self.is_sold_out() && crate::browse::has_resale(cx, event).await;
         html! {
@@ -144,7 +144,7 @@ impl Overview {
         }
     }
 
-    pub fn price_card(&self, cx: &Context) -> Markup {
+    pub(crate) fn price_card(&self, cx: &Context) -> Markup {
         html! {
             section.card {
                 h2 { (cx.t("queue.prices")) }

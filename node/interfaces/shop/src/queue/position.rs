@@ -8,13 +8,13 @@ use super::entry::Entry;
 use crate::prelude::*;
 
 /// Visitors with at most this many people ahead get their exact status from the engine.
-pub const EXACT_STATUS_AHEAD_MAX: u32 = 200;
+pub(crate) const EXACT_STATUS_AHEAD_MAX: u32 = 200;
 const MINUTE_US: u64 = 60_000_000;
 
 /// Widens the measured wait per visitor into a range, by lowering the mean and raising the 90th percentile. The lower
 /// end matters most, because a visitor who trusts it may miss their turn. Admission starts slowly, so that end is lower
 /// still in the first minute.
-pub fn widen_wait(room: &mut api::Room) {
+pub(crate) fn widen_wait(room: &mut api::Room) {
     let Some(mean) = room.wait_per_visitor_us else {
         return;
     };
@@ -36,7 +36,7 @@ pub struct Position {
 
 impl Position {
     /// Returns `None` before the draw.
-    pub fn estimate(room: &api::Room, entry: &Entry) -> Option<Position> {
+    pub(crate) fn estimate(room: &api::Room, entry: &Entry) -> Option<Position> {
         let lane = room
             .lanes
             .get(entry.lane as usize)
@@ -68,7 +68,7 @@ impl Position {
     }
 
     /// Returns how many visitors of all lanes are admitted first.
-    pub fn total_ahead(self, room: &api::Room) -> u64 {
+    pub(crate) fn total_ahead(self, room: &api::Room) -> u64 {
         let ahead = u64::from(self.ahead);
         let own_lane = room.lanes.get(self.lane as usize);
         let weight = own_lane.map_or(1, |lane| u64::from(lane.weight.max(1)));
@@ -84,7 +84,7 @@ impl Position {
     }
 
     /// Returns whether tickets will probably run out first. `reach` estimates how many more visitors they can serve.
-    pub fn is_out_of_reach(self, room: &api::Room) -> bool {
+    pub(crate) fn is_out_of_reach(self, room: &api::Room) -> bool {
         room.phase() == api::RoomPhase::Admitting
             && room
                 .reach
@@ -99,7 +99,7 @@ impl Position {
         (room.phase() == api::RoomPhase::Admitting).then_some((min, max))
     }
 
-    pub fn wait_text(self, cx: &Context, room: &api::Room) -> String {
+    pub(crate) fn wait_text(self, cx: &Context, room: &api::Room) -> String {
         match self.minutes(room) {
             None => cx.t("queue.wait.unknown").to_owned(),
             Some((_, 1)) => cx.t("queue.wait.short").to_owned(),

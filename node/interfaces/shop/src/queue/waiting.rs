@@ -182,7 +182,7 @@ pub async fn notify(cx: Context) -> Reply {
 }
 
 /// Saves attendee names for the checkout, so that the visitor can enter them before the hold's timer starts.
-pub async fn save_names(cx: Context) -> Reply {
+pub(crate) async fn save_names(cx: Context) -> Reply {
     let mut visit = QueuedVisitor::load(&cx).await?;
     if visit.entry.is_binding {
         return Err(Error::Forbidden);

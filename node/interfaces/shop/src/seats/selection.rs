@@ -194,7 +194,7 @@ async fn ticket_type(
 }
 
 /// Lists each category's highest price for one ticket, and the fee per order that it includes.
-pub fn shown_prices(offer: &api::SaleOffer) -> String {
+pub(crate) fn shown_prices(offer: &api::SaleOffer) -> String {
     let prices = offer
         .categories
         .iter()

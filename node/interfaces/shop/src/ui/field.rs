@@ -45,12 +45,12 @@ impl Field {
         self
     }
 
-    pub fn autocomplete(mut self, purpose: &str) -> Field {
+    pub(crate) fn autocomplete(mut self, purpose: &str) -> Field {
         self.autocomplete = Some(purpose.into());
         self
     }
 
-    pub fn inputmode(mut self, mode: &str) -> Field {
+    pub(crate) fn inputmode(mut self, mode: &str) -> Field {
         self.inputmode = Some(mode.into());
         self
     }
@@ -76,7 +76,7 @@ impl Field {
         self
     }
 
-    pub fn multiline(mut self) -> Field {
+    pub(crate) fn multiline(mut self) -> Field {
         self.is_multiline = true;
         self
     }
@@ -130,7 +130,14 @@ pub fn select(
 }
 
 /// Renders a number between a minus and a plus button. Only screen readers get the label.
-pub fn stepper(cx: &Context, name: &str, label: &str, default: u32, min: u32, max: u32) -> Markup {
+pub(crate) fn stepper(
+    cx: &Context,
+    name: &str,
+    label: &str,
+    default: u32,
+    min: u32,
+    max: u32,
+) -> Markup {
     let value = cx.number(name).unwrap_or(default);
     html! {
         span.stepper {
@@ -142,7 +149,7 @@ pub fn stepper(cx: &Context, name: &str, label: &str, default: u32, min: u32, ma
 }
 
 /// Renders a checkbox that posts `1`.
-pub fn checkbox(cx: &Context, name: &str, label: &str) -> Markup {
+pub(crate) fn checkbox(cx: &Context, name: &str, label: &str) -> Markup {
     html! { label.check { input type="checkbox" name=(name) value="1" checked[cx.value(name) == "1"]; span { (label) } } }
 }
 

@@ -3,7 +3,7 @@
 use maud::{Markup, PreEscaped};
 
 /// Renders an icon as decoration. An unknown name gives the information sign.
-pub fn icon(name: &str) -> Markup {
+pub(crate) fn icon(name: &str) -> Markup {
     let path = match name {
         "alert" => "M12 3.5 2.5 20h19zM12 10v4m0 3v.1",
         "basket" => "M3 10h18l-2 10H5zm4.5 0 3-6m6 6-3-6M10 14v2.5m4-2.5v2.5",

@@ -13,7 +13,7 @@ use super::plan::Plan;
 use super::{ACME_CA_CERT, CONFIG_DIR, CONFIG_FILE, DATA_DIR, MASTER_KEY, random_key};
 
 /// Copies the ACME directory's CA certificates to where the service can read them. Returns whether they are new.
-pub fn copy_roots(file: &Path) -> anyhow::Result<bool> {
+pub(crate) fn copy_roots(file: &Path) -> anyhow::Result<bool> {
     let trust = Trust {
         ca_cert: Some(file),
         ..Trust::default()

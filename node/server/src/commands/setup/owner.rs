@@ -63,7 +63,7 @@ impl Node {
     }
 
     /// Invites the named owner. Without a name, it invites the `configured` one only while no operator has joined.
-    pub fn admit_owner(&self, named: Option<&str>, configured: &str) -> anyhow::Result<()> {
+    pub(crate) fn admit_owner(&self, named: Option<&str>, configured: &str) -> anyhow::Result<()> {
         let operators = self.operators()?;
         let has_joined =
             |it: &&Member| it.status == "active" && named.is_none_or(|name| name == it.username);
@@ -90,7 +90,7 @@ impl Node {
     }
 
     /// Withdraws the unused invitation of the `former` owner's address, which may be mistyped, and names any others.
-    pub fn withdraw_invitation(&self, former: &str, current: &str) -> anyhow::Result<()> {
+    pub(crate) fn withdraw_invitation(&self, former: &str, current: &str) -> anyhow::Result<()> {
         for member in self.operators()? {
             let name = member.username.as_str();
             let is_invited = matches!(member.status.as_str(), "invited" | "invitation_expired");

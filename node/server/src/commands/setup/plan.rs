@@ -93,7 +93,7 @@ pub fn make(
 }
 
 /// Returns the old configuration with the `new` certificate authority, and with `hosts` among its aliases.
-pub fn trial(old_text: &str, new: &HttpsConfig, hosts: &[String]) -> anyhow::Result<String> {
+pub(crate) fn trial(old_text: &str, new: &HttpsConfig, hosts: &[String]) -> anyhow::Result<String> {
     let config = Config::validate(old_text, CONFIG_FILE.as_ref())?;
     let https = &config.https;
     let known = https.hosts(&config)?;

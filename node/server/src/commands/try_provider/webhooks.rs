@@ -101,7 +101,7 @@ impl Receiver {
     }
 
     /// Returns whether a valid webhook has arrived. Fails if one was rejected.
-    pub fn has_accepted(&self, payment: PaymentId) -> anyhow::Result<bool> {
+    pub(crate) fn has_accepted(&self, payment: PaymentId) -> anyhow::Result<bool> {
         match self {
             Self::Listener(inbox) => {
                 let state = inbox.state();

@@ -242,7 +242,7 @@ impl EncryptedForDoor {
         )
     }
 
-    pub fn decrypt(&self, decryptor: &Decryptor) -> Result<Vec<QuestionAnswer>, Rejection> {
+    pub(crate) fn decrypt(&self, decryptor: &Decryptor) -> Result<Vec<QuestionAnswer>, Rejection> {
         let mut answers = decryptor.answers(&self.envelopes)?;
         answers.retain(|it| self.question_ids.contains(&it.question_id));
         Ok(answers)

@@ -308,7 +308,11 @@ impl Admin {
     }
 
     /// Returns the keys and rules of an offline bundle, without its tickets.
-    pub async fn empty_offline_bundle(&self, replica: &SaleHandle, venue: &Venue) -> Answer<Kit> {
+    pub(crate) async fn empty_offline_bundle(
+        &self,
+        replica: &SaleHandle,
+        venue: &Venue,
+    ) -> Answer<Kit> {
         let is_plan = self.read(replica, |sale, _| sale.membership_plan().is_some());
         if is_plan.await? {
             return Err(Problem::bad_request(onsale_units::message!("members.online")).into());

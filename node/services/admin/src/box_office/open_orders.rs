@@ -40,7 +40,7 @@ pub struct OpenOrders {
 }
 
 #[derive(Serialize, JsonSchema)]
-pub struct OpenOrder {
+pub(crate) struct OpenOrder {
     event_id: u64,
     event: String,
     order_id: String,

@@ -16,7 +16,7 @@ use crate::money::payment_list::ROWS_MAX;
 use crate::order_details::WholeOrder;
 
 impl Admin {
-    pub async fn whole_order(&self, event_id: u64, order: OrderId) -> Answer<WholeOrder> {
+    pub(crate) async fn whole_order(&self, event_id: u64, order: OrderId) -> Answer<WholeOrder> {
         let stored = self
             .query(event_id, move |sale, _| WholeOrder::of(sale, order))
             .await?;

@@ -31,7 +31,7 @@ use crate::refusals::{creation_unfinished, internal};
 use crate::seats::places;
 
 impl Admin {
-    pub fn event_entry(&self, event_id: u64) -> Result<SaleEntry, Problem> {
+    pub(crate) fn event_entry(&self, event_id: u64) -> Result<SaleEntry, Problem> {
         let map = self.map();
         let entry = map.sales.get(&event_id).cloned();
         entry.ok_or_else(|| Problem::unknown_event(event_id))
@@ -53,7 +53,7 @@ impl Admin {
     }
 
     /// Returns the fully created events that the caller may see, newest first.
-    pub fn events_visible_to(&self, caller: &Operator) -> Vec<SaleEntry> {
+    pub(crate) fn events_visible_to(&self, caller: &Operator) -> Vec<SaleEntry> {
         self.select_events(caller, EventIndex::all)
     }
 

@@ -63,7 +63,7 @@ impl Admin {
     }
 
     /// Checks a change, and returns the ID of the series with the performances that it selects.
-    pub fn select_performances(
+    pub(crate) fn select_performances(
         &self,
         caller: &Operator,
         event_id: u64,

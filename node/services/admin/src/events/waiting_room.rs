@@ -30,7 +30,7 @@ use crate::refusals::{explain_room, internal, room_error, room_not_open, times_e
 
 impl Admin {
     /// Returns this node's replica if it leads the event, or else a redirect to the leader.
-    pub fn leading_replica(&self, event_id: u64) -> Answer<SaleHandle> {
+    pub(crate) fn leading_replica(&self, event_id: u64) -> Answer<SaleHandle> {
         let entry = self.event_entry(event_id)?;
         let cluster = &self.parts.cluster;
         match self.router().assigned_replica(SaleId(event_id)) {
@@ -74,7 +74,7 @@ impl Admin {
     }
 
     /// Opens a waiting room, and then turns on its high-demand mode.
-    pub async fn open_high_demand_room(
+    pub(crate) async fn open_high_demand_room(
         &self,
         event_id: u64,
         key: IdempotencyKey,

@@ -17,7 +17,7 @@ use tracing_subscriber::layer::Context;
 
 use super::STAFF_ACTIONS_TARGET;
 
-pub const REPORT_INTERVAL: Duration = Duration::from_secs(10);
+pub(crate) const REPORT_INTERVAL: Duration = Duration::from_secs(10);
 
 /// A layer that rate limits the lines that pass the filter.
 pub struct Limit {
@@ -27,7 +27,7 @@ pub struct Limit {
 
 /// The call sites that have logged. The map is bounded by the number of log statements in the program.
 #[derive(Default)]
-pub struct CallSites {
+pub(crate) struct CallSites {
     sites: Mutex<HashMap<Identifier, CallSite>>,
 }
 
@@ -45,7 +45,7 @@ impl Limit {
         }
     }
 
-    pub fn call_sites(&self) -> Arc<CallSites> {
+    pub(crate) fn call_sites(&self) -> Arc<CallSites> {
         Arc::clone(&self.call_sites)
     }
 }

@@ -106,7 +106,7 @@ impl<'a> Book<'a> {
             .collect())
     }
 
-    pub async fn transfers_in(&self, event: SaleId) -> Answer<Transfers> {
+    pub(crate) async fn transfers_in(&self, event: SaleId) -> Answer<Transfers> {
         let mut all = Transfers::new();
         loop {
             let (after, limit) = (
@@ -125,7 +125,7 @@ impl<'a> Book<'a> {
     }
 
     /// Returns the transfers of the organiser's events other than `known`, and the events that did not answer.
-    pub async fn other_transfers(&self, known: Option<SaleId>) -> (Transfers, Vec<u64>) {
+    pub(crate) async fn other_transfers(&self, known: Option<SaleId>) -> (Transfers, Vec<u64>) {
         let mut events = events_by_organiser(&self.admin.map())
             .remove(&self.organiser)
             .unwrap_or_default();
@@ -156,7 +156,7 @@ impl<'a> Book<'a> {
     }
 
     /// Leaves out the orders that are not the organiser's.
-    pub async fn transfers_of(&self, orders: Vec<EventOrder>) -> Answer<Transfers> {
+    pub(crate) async fn transfers_of(&self, orders: Vec<EventOrder>) -> Answer<Transfers> {
         let mut by_event = BTreeMap::<SaleId, Vec<OrderId>>::new();
         for (event, order) in orders {
             by_event.entry(event).or_default().push(order);

@@ -153,7 +153,7 @@ impl Admin {
     }
 
     /// Returns the card of the event's organiser for each key. Afterwards, the organiser has an actor.
-    pub async fn find_gift_cards(
+    pub(crate) async fn find_gift_cards(
         &self,
         event_id: u64,
         keys: Vec<u128>,

@@ -82,7 +82,7 @@ impl Admin {
     }
 
     /// Records a provider's updates in the sale. Money for an unknown event is stored in the cluster map instead.
-    pub async fn record_updates(
+    pub(crate) async fn record_updates(
         &self,
         payment: PaymentId,
         commands: Vec<Command<'static>>,

@@ -18,7 +18,7 @@ impl Admin {
         &self.parts.settings.console_url
     }
 
-    pub fn admit_account_test(&self, organiser: &str) -> Result<(), Problem> {
+    pub(crate) fn admit_account_test(&self, organiser: &str) -> Result<(), Problem> {
         let result = self.account_tests.check(organiser.into(), 1);
         let reason = "there were too many connection tests. Try again in a minute";
         result.map_err(|_| Problem::new(Reason::Busy, reason))?;

@@ -42,7 +42,7 @@ pub enum PaymentMethod {
 
 impl PaymentMethod {
     /// Reads the method from the first word of a payment reference, such as `Card 4411`.
-    pub fn of_reference(reference: &str) -> PaymentMethod {
+    pub(crate) fn of_reference(reference: &str) -> PaymentMethod {
         let reference = reference.trim().to_lowercase();
         match reference.split(|it: char| !it.is_alphabetic()).next() {
             Some("cash" | "现金") => PaymentMethod::Cash,
@@ -78,7 +78,7 @@ impl From<Method> for PaymentMethod {
 /// Returns the tender for money that the caller handles now, in their current cash session if they have one.
 ///
 /// It needs no quorum. If no replica of the organiser answers, it uses the sessions that this node last saw.
-pub async fn current_tender(
+pub(crate) async fn current_tender(
     admin: &Admin,
     caller: &Operator,
     event_id: u64,
@@ -139,7 +139,7 @@ fn warn_unread(problem: &Problem) {
 }
 
 /// Returns the name of a key's holder, or else the key ID.
-pub fn clerk_name(admin: &Admin, key_id: &str) -> String {
+pub(crate) fn clerk_name(admin: &Admin, key_id: &str) -> String {
     let map = admin.map();
     let access = map.keys.get(key_id).and_then(|key| key.access.as_ref());
     let holder = access.map(|access| access.holder.as_str());

@@ -142,7 +142,7 @@ impl Admin {
     }
 
     /// Records that staff have refunded an unmatched charge in full.
-    pub async fn mark_unmatched_refunded(
+    pub(crate) async fn mark_unmatched_refunded(
         &self,
         event_id: u64,
         order: u128,

@@ -102,7 +102,7 @@ impl Resources {
 }
 
 /// Reads the logo's file, which blocks. A logo that is being repaired is left out.
-pub fn load_logo(profile: &mut Profile, cluster: Option<&onsale_cluster::Cluster>) {
+pub(crate) fn load_logo(profile: &mut Profile, cluster: Option<&onsale_cluster::Cluster>) {
     profile.logo = profile.logo.take().and_then(|mut logo| {
         logo.content = cluster?.read_local_upload(&logo)?;
         Some(logo)
@@ -156,7 +156,7 @@ impl RenderContext {
     }
 
     /// Names a seat, such as `Stalls, Row 6, Seat 18`. For a trip, the section names the first and the last stop.
-    pub fn seat_label(&self, ticket: &Ticket, language: &str) -> String {
+    pub(crate) fn seat_label(&self, ticket: &Ticket, language: &str) -> String {
         let texts = self.resources.languages.find(language).locale();
         let place = (ticket.place, ticket.last_section);
         self.performance

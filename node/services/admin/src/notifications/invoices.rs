@@ -48,7 +48,7 @@ pub struct EventFacts<'a> {
 }
 
 /// Describes an event to a printer or an invoicing service. Times have the venue's offset.
-pub fn event_json(performance: &Performance, language: &str) -> Value {
+pub(crate) fn event_json(performance: &Performance, language: &str) -> Value {
     let local = |at_ms: i64| performance.zone.local(at_ms).to_string();
     json!({
         "name": performance.title(language),

@@ -11,10 +11,10 @@ use super::messages::Draft;
 use crate::Admin;
 
 /// The name and kind of each of an event's destinations.
-pub struct Channels(Vec<(String, PayloadKind)>);
+pub(crate) struct Channels(Vec<(String, PayloadKind)>);
 
 impl Admin {
-    pub async fn message_channels(&self, event_id: u64) -> Answer<Channels> {
+    pub(crate) async fn message_channels(&self, event_id: u64) -> Answer<Channels> {
         let read = self.query(event_id, |sale, _| {
             let header = sale.after_sale_header();
             let names = header.positions.iter().map(|it| it.destination.clone());
@@ -33,11 +33,11 @@ impl Admin {
 }
 
 impl Channels {
-    pub fn has_email(&self) -> bool {
+    pub(crate) fn has_email(&self) -> bool {
         self.0.iter().any(|(_, kind)| *kind == PayloadKind::Email)
     }
 
-    pub fn has_sms(&self) -> bool {
+    pub(crate) fn has_sms(&self) -> bool {
         self.0.iter().any(|(_, kind)| *kind == PayloadKind::Sms)
     }
 

@@ -6,7 +6,7 @@ use onsale_post::{NoticeKind, PayloadKind, RefundMethod, TicketOutcome};
 use serde_json::{Value, json};
 
 /// Returns whether a kind of destination is notified of a reversal.
-pub fn is_sent_to(carries: PayloadKind, reversal: &Reversal) -> bool {
+pub(crate) fn is_sent_to(carries: PayloadKind, reversal: &Reversal) -> bool {
     match carries {
         PayloadKind::Orders => true,
         PayloadKind::Email | PayloadKind::Sms => {
@@ -25,7 +25,7 @@ pub fn is_sent_to(carries: PayloadKind, reversal: &Reversal) -> bool {
 }
 
 /// Returns whether tickets were cancelled without the buyer's request and with nothing to refund, as with free tickets.
-pub fn is_imposed_without_money(reversal: &Reversal) -> bool {
+pub(crate) fn is_imposed_without_money(reversal: &Reversal) -> bool {
     reversal.reason == ReversalReason::Imposed
         && reversal.tickets > 0
         && [reversal.amount(), reversal.credit, reversal.disputed] == [0; 3]

@@ -17,7 +17,7 @@ const WAIT_MAX: Duration = Duration::from_secs(5);
 const SEND_TIMEOUT: Duration = Duration::from_secs(20);
 
 #[derive(Clone, Default)]
-pub struct StaffEmail {
+pub(crate) struct StaffEmail {
     /// The recipient's organiser, which chooses the server and the sender's name.
     pub organiser: String,
     pub to: String,
@@ -51,7 +51,7 @@ impl Admin {
     }
 
     /// Sends an email, without retrying.
-    pub async fn send_staff_email(&self, email: StaffEmail) -> Result<(), Problem> {
+    pub(crate) async fn send_staff_email(&self, email: StaffEmail) -> Result<(), Problem> {
         let adapter = self
             .dispatcher()
             .staff_adapter(&email.organiser, email.is_privileged);

@@ -101,7 +101,7 @@ impl Admin {
         self.has_backup_in_file() || self.map().active_backup().is_some()
     }
 
-    pub fn needs_recovery_file(&self) -> bool {
+    pub(crate) fn needs_recovery_file(&self) -> bool {
         let map = self.map();
         let rotated_to = map.keyring.as_ref().and_then(|it| it.key_ids.last());
         let in_file = map.active_backup().map(|it| it.recovery_key_id);
@@ -110,7 +110,7 @@ impl Admin {
     }
 
     /// Writes to the running backup and reads it. Returns its location, or `None` if there is no backup.
-    pub async fn probe_backup(&self) -> Result<Option<String>, ProbeFailure> {
+    pub(crate) async fn probe_backup(&self) -> Result<Option<String>, ProbeFailure> {
         let Some(service) = self.backup.service.get().filter(|_| self.has_backup()) else {
             return Ok(None);
         };

@@ -57,7 +57,10 @@ impl Admin {
     }
 
     /// Returns the master key, from which an event's search tags are derived, or `None` if it has no personal data.
-    pub async fn event_master_key(&self, replica: &SaleHandle) -> Answer<Option<Arc<MasterKeys>>> {
+    pub(crate) async fn event_master_key(
+        &self,
+        replica: &SaleHandle,
+    ) -> Answer<Option<Arc<MasterKeys>>> {
         let entry_count = self.read(replica, |sale, _| sale.vault().live_count());
         if entry_count.await? == 0 {
             return Ok(None);
@@ -85,7 +88,7 @@ impl Admin {
     }
 
     /// Records a read of personal data in the audit log. Call this before showing the data.
-    pub async fn audit_read(&self, event_id: u64, reading: DisclosureKind) -> Answer<()> {
+    pub(crate) async fn audit_read(&self, event_id: u64, reading: DisclosureKind) -> Answer<()> {
         let numbers = Vec::new();
         let note = Service::NoteReading { reading, numbers };
         self.run_service(event_id, IdempotencyKey(0), note)

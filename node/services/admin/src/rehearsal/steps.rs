@@ -44,13 +44,13 @@ impl Finding {
         self
     }
 
-    pub fn unproven_if(mut self, is_unproven: bool) -> Finding {
+    pub(crate) fn unproven_if(mut self, is_unproven: bool) -> Finding {
         self.0.is_unproven = is_unproven;
         self
     }
 
     /// Hides the cause from everyone but operators.
-    pub fn private_if(mut self, is_private: bool) -> Finding {
+    pub(crate) fn private_if(mut self, is_private: bool) -> Finding {
         self.0.is_private = is_private;
         self
     }

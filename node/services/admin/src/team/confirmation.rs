@@ -49,7 +49,7 @@ fn check(credential: &str, keys: &[PassKey], now_ms: u64) -> Result<(), Problem>
 impl Admin {
     /// Refuses a person's console session unless they proved who they are in the last ten minutes. Programs, and work
     /// outside a request's task, are never refused.
-    pub fn require_confirmation(&self) -> Result<(), Problem> {
+    pub(crate) fn require_confirmation(&self) -> Result<(), Problem> {
         let router = self.router();
         CREDENTIAL
             .try_with(|it| check(it.trim(), &router.pass_keys(), router.latest_ms()))

@@ -282,7 +282,7 @@ impl Admin {
     }
 
     /// Refuses a key that would last longer than the key that makes it. An end time of 0 means never.
-    pub fn must_not_outlive(&self, caller: &Operator, until_ms: u64) -> Result<(), Problem> {
+    pub(crate) fn must_not_outlive(&self, caller: &Operator, until_ms: u64) -> Result<(), Problem> {
         let map = self.map();
         let own_key = map.keys.get(&caller.key_id);
         let own = own_key.and_then(|key| key.access.as_ref());

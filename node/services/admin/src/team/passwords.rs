@@ -120,7 +120,7 @@ impl Admin {
 
     /// Changes a key for its holder, who is not signed in yet. The audit record names that key and the HTTP route
     /// `path`.
-    pub async fn replace_own_key(
+    pub(crate) async fn replace_own_key(
         &self,
         before: &ApiKey,
         after: &ApiKey,

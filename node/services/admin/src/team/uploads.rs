@@ -101,13 +101,6 @@ impl Admin {
         Ok(self.upload_settings())
     }
 
-    /// Returns an upload with its content, and blocks while it reads this node's file.
-    pub fn read_upload(&self, id: &str, caller: &Operator) -> Result<PutUpload, Problem> {
-        let upload = self.find_upload(id, caller)?;
-        let content = self.parts.cluster.read_local_upload(&upload);
-        with_content(upload, content)
-    }
-
     /// Adds the content to an upload's entry, from another node if necessary.
     pub async fn load_upload(&self, upload: PutUpload) -> Answer<PutUpload> {
         let content = self.parts.cluster.read_upload(&upload).await;
@@ -142,7 +135,7 @@ impl Admin {
     }
 
     /// Changes the cluster map, with an audit record that the organiser can read.
-    pub async fn change_for_organiser(&self, organiser: &str, change: Change) -> Answer<()> {
+    pub(crate) async fn change_for_organiser(&self, organiser: &str, change: Change) -> Answer<()> {
         author::with_organiser(organiser, self.change_map(change)).await
     }
 }

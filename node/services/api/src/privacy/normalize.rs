@@ -66,7 +66,7 @@ pub fn phone_tail(text: &str) -> String {
 }
 
 /// Returns whether two spellings can be the same number. A national number matches its digits in any country.
-pub fn is_same_phone(a: &str, b: &str) -> bool {
+pub(crate) fn is_same_phone(a: &str, b: &str) -> bool {
     let (a, b) = (phone(a), phone(b));
     let adds_country_code = |long: &str, short: &str| {
         let country = long

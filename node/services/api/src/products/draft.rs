@@ -75,7 +75,7 @@ impl Draft {
     }
 
     /// Returns a category without places or prices, named after a product.
-    pub fn unused_category(&mut self, name: &str) -> u32 {
+    pub(crate) fn unused_category(&mut self, name: &str) -> u32 {
         let (mut category, mut number) = (self.category(name), 1);
         while self.sections_in(category).next().is_some() {
             number += 1;
@@ -88,7 +88,7 @@ impl Draft {
     }
 
     /// Renames a category that is named after its product, unless the new name is taken.
-    pub fn rename_category(&mut self, category: u32, old: &str, new: &str) {
+    pub(crate) fn rename_category(&mut self, category: u32, old: &str, new: &str) {
         let all = &mut self.map.categories;
         if all
             .iter()
@@ -107,7 +107,7 @@ impl Draft {
     }
 
     /// Moves some sections from a shared category to a new one with the same prices.
-    pub fn split_category(&mut self, shared: u32, sections: &[usize], name: &str) -> u32 {
+    pub(crate) fn split_category(&mut self, shared: u32, sections: &[usize], name: &str) -> u32 {
         let (row, own) = (self.price_row(shared).clone(), self.unused_category(name));
         *self.price_row(own) = row;
         for at in sections {
@@ -123,7 +123,7 @@ impl Draft {
     }
 
     /// Returns the indices of the sections that have places in a category.
-    pub fn sections_in(&self, category: u32) -> impl Iterator<Item = usize> {
+    pub(crate) fn sections_in(&self, category: u32) -> impl Iterator<Item = usize> {
         (0..self.map.sections.len()).filter(move |at| {
             let section = &self.map.sections[*at];
             let mut seats = section.rows.iter().flat_map(|row| &row.seats);
@@ -149,11 +149,11 @@ impl Draft {
         (self.map.sections.len() - 1) as u16
     }
 
-    pub fn has_price_list(&self) -> bool {
+    pub(crate) fn has_price_list(&self) -> bool {
         self.prices["currency"].is_string()
     }
 
-    pub fn price_row(&mut self, category: u32) -> &mut Value {
+    pub(crate) fn price_row(&mut self, category: u32) -> &mut Value {
         let name = self.map.categories.get(category as usize);
         let row = &mut self.prices["prices"][name.map_or("", |it| it.name.as_str())];
         if !row.is_object() {
@@ -179,13 +179,13 @@ impl Draft {
         as_list(&mut self.policy[key])
     }
 
-    pub fn cover(&mut self, from_ms: i64, until_ms: i64) {
+    pub(crate) fn cover(&mut self, from_ms: i64, until_ms: i64) {
         let (first_ms, last_ms) = self.span_ms.unwrap_or((from_ms, until_ms));
         self.span_ms = Some((first_ms.min(from_ms), last_ms.max(until_ms)));
     }
 
     /// Gives the policy the venue's time zone, unless it has one.
-    pub fn require_zone(&mut self) {
+    pub(crate) fn require_zone(&mut self) {
         if self.policy["time_zone"].is_null() {
             // A policy takes only named zones. Those for fixed offsets have the opposite sign.
             let name = self.zone.name();
@@ -199,7 +199,7 @@ impl Draft {
 
     /// Renames sections in both files, or removes those without a new name. A row that loses its last section is
     /// removed too, because it would apply to all.
-    pub fn rename_in_terms(&mut self, names: &BTreeMap<String, Option<String>>) {
+    pub(crate) fn rename_in_terms(&mut self, names: &BTreeMap<String, Option<String>>) {
         let rename = |row: &mut Value, key: &str| {
             retain(row, key, |item| {
                 if let Some(new) = item.as_str().and_then(|old| names.get(old)) {

@@ -30,7 +30,7 @@ const ROWS_MAX: usize = 28;
 
 #[derive(Clone, Debug, Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
-pub struct OpeningHours {
+pub(crate) struct OpeningHours {
     /// The first and the last day to add slots to, such as `2027-03-02`. Omit both to change only prices or entry times.
     pub from: String,
     pub until: String,

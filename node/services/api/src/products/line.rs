@@ -22,7 +22,7 @@ use crate::time_zone::Zone;
 /// The whole line of a ferry, coach or train.
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct LineEdit {
+pub(crate) struct LineEdit {
     /// In the order of travel. Once tickets are sold, stops can only be renamed.
     pub stops: Vec<String>,
     /// The time at each stop, such as `06:24`. The first one must be the event's start, or stay as it is saved.
@@ -40,7 +40,7 @@ pub struct LineEdit {
 
 #[derive(Clone, Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-pub struct VehicleEdit {
+pub(crate) struct VehicleEdit {
     /// The product ID of an existing vehicle.
     pub id: Option<u16>,
     pub name: String,

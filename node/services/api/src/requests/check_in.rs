@@ -6,7 +6,7 @@
 use onsale_domain::after_sale::TEXT_MAX;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_tickets::bundle::Passed;
-use onsale_tickets::{Claim, CodeError, TicketId, Verdict};
+use onsale_tickets::{Claim, CodeError, TicketId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -79,14 +79,6 @@ impl Redeem {
     /// Returns the scan's ID, or derives one from the idempotency key that fits JavaScript's 53-bit integers.
     pub fn scan_id_or(&self, key: IdempotencyKey) -> u64 {
         self.scan_id.unwrap_or(key.0 as u64 & ((1 << 53) - 1))
-    }
-
-    /// Returns a refusal if the check letters of a typed number do not match the ticket that was found. This happens
-    /// with a test ticket, for example. It knows only the number with which the ticket was first issued.
-    pub fn check_letters_refusal(&self, event_id: u64, verdict: &Verdict) -> Option<Verdict> {
-        let input = self.number.as_ref()?;
-        let found: TicketId = verdict.ticket.parse().ok()?;
-        found.number_refusal(event_id, input, 0)
     }
 
     /// Like `claim`, but also accepts a number with this event's check letters.

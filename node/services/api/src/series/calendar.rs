@@ -32,7 +32,7 @@ pub fn period(field: &str, text: &str, zone: &Zone) -> Result<RangeInclusive<Dat
 }
 
 /// Reads a date with or without a time. A date alone gets the `default` time.
-pub fn parse_bound(
+pub(crate) fn parse_bound(
     field: &str,
     text: &str,
     default: Time,
@@ -67,7 +67,7 @@ fn parse_date(text: &str) -> Option<Date> {
 }
 
 /// Returns the date and time of an RFC 3339 timestamp, to the minute.
-pub fn wall_clock(text: &str) -> Option<DateTime> {
+pub(crate) fn wall_clock(text: &str) -> Option<DateTime> {
     text.get(.."2083-06-10T19:30".len())?.parse().ok()
 }
 

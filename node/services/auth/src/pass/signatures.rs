@@ -43,7 +43,7 @@ pub fn sign(secret: &[u8; 32], text: &str) -> Signature {
 }
 
 /// Compares in constant time, because the remembered signature admits its bearer.
-pub fn was_made_here(public: &[u8; 32], text: &str, signature: &Signature) -> bool {
+pub(crate) fn was_made_here(public: &[u8; 32], text: &str, signature: &Signature) -> bool {
     find(public, text)
         .is_some_and(|made| made.to_bytes()[..].ct_eq(&signature.to_bytes()[..]).into())
 }

@@ -32,7 +32,7 @@ impl<K: Hash + Eq, V> GenerationalCache<K, V> {
     }
 
     /// Returns an entry and marks it as used, creating it with `init` if it is absent.
-    pub fn touch(&mut self, key: K, init: impl FnOnce() -> V) -> &mut V {
+    pub(crate) fn touch(&mut self, key: K, init: impl FnOnce() -> V) -> &mut V {
         if self.young.len() >= self.half && !self.young.contains_key(&key) {
             self.rotate();
         }

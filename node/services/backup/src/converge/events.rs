@@ -52,7 +52,7 @@ impl<'a> Events<'a> {
         }
     }
 
-    pub fn from_unpacked(unpacked: BTreeMap<SaleId, Sale>) -> Events<'a> {
+    pub(crate) fn from_unpacked(unpacked: BTreeMap<SaleId, Sale>) -> Events<'a> {
         Events {
             stored: BTreeMap::new(),
             packed: BTreeMap::new(),
@@ -61,7 +61,7 @@ impl<'a> Events<'a> {
         }
     }
 
-    pub fn into_unpacked(self) -> BTreeMap<SaleId, Sale> {
+    pub(crate) fn into_unpacked(self) -> BTreeMap<SaleId, Sale> {
         self.unpacked
     }
 
@@ -120,7 +120,7 @@ impl<'a> Events<'a> {
         Ok(())
     }
 
-    pub fn takes_commands(&self, event: SaleId) -> bool {
+    pub(crate) fn takes_commands(&self, event: SaleId) -> bool {
         let stored = self.stored.get(&event);
         stored.map_or(self.unpacked.contains_key(&event), |(it, _)| {
             it.frozen.is_none()
@@ -141,7 +141,7 @@ impl<'a> Events<'a> {
     }
 
     /// Applies a command no earlier than `at_ms`, unless the event is missing or frozen. The state shows the outcome.
-    pub fn apply_command(
+    pub(crate) fn apply_command(
         &mut self,
         event: SaleId,
         at_ms: u64,
@@ -173,7 +173,7 @@ impl<'a> Events<'a> {
         Ok(())
     }
 
-    pub fn into_changed(mut self) -> Changed {
+    pub(crate) fn into_changed(mut self) -> Changed {
         self.unpacked
             .retain(|event, _| self.changed.contains_key(event));
         Changed {
@@ -203,7 +203,7 @@ fn pack(sale: &Sale, level: Level, before: &SaleSnapshot) -> SaleSnapshot {
     share_unchanged(snapshot::write(&sale.export(), level), before)
 }
 
-pub fn advance_clock(sale: &mut Sale, at_ms: u64) {
+pub(crate) fn advance_clock(sale: &mut Sale, at_ms: u64) {
     // Partner 0 is the operator.
     let tick = Request {
         partner: PartnerId(0),

@@ -20,7 +20,7 @@ use super::plan::Plan;
 use super::record::{self, FOREIGN, Record, TRANSFERS, Versions, index_or_push, merge_value};
 use super::seats;
 
-pub fn merged_state(versions: &Versions<'_>, plan: &mut Plan) -> SaleState {
+pub(crate) fn merged_state(versions: &Versions<'_>, plan: &mut Plan) -> SaleState {
     let mut state = versions.current.state.clone();
     state.now_ms = state.now_ms.max(versions.recorded.state.now_ms);
     // No change leads to this revision, so watchers and the index take a new snapshot.

@@ -9,7 +9,11 @@ use onsale_domain::state::SaleState;
 use onsale_domain::vault::Origin;
 
 /// Gives each order that has taken its recorded places the numbering of tickets that goes with them.
-pub fn adopt_numbering(merged: &mut SaleState, recorded: &SaleState, changed: &BTreeSet<OrderId>) {
+pub(crate) fn adopt_numbering(
+    merged: &mut SaleState,
+    recorded: &SaleState,
+    changed: &BTreeSet<OrderId>,
+) {
     let places = BTreeMap::from_iter(recorded.orders.iter().map(|it| (it.id, &it.seats)));
     let own = Arc::make_mut(&mut merged.extensions.moved.orders);
     for order in &merged.orders {
@@ -23,7 +27,10 @@ pub fn adopt_numbering(merged: &mut SaleState, recorded: &SaleState, changed: &B
 }
 
 /// Takes over the venue and the refund offer of a recorded move, unless staff have rescheduled since the restore.
-pub fn adopt_announcement(merged: &mut SaleState, [base, recorded, current]: [&SaleState; 3]) {
+pub(crate) fn adopt_announcement(
+    merged: &mut SaleState,
+    [base, recorded, current]: [&SaleState; 3],
+) {
     let request = recorded.extensions.moved.last_request;
     if std::mem::replace(&mut merged.extensions.moved.last_request, request) == request {
         return;

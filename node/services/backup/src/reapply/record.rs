@@ -17,11 +17,11 @@ use onsale_domain::{Charge, ChargeDisposition, Payment, Stage};
 use sha2::{Digest as _, Sha256};
 
 /// The pseudo-order that holds the ledger postings without an order.
-pub const TRANSFERS: OrderId = OrderId(0);
+pub(crate) const TRANSFERS: OrderId = OrderId(0);
 
 /// Records refer to price lists and envelopes (encrypted personal data) by number. This bit marks a number that exists
 /// only in the recorded state.
-pub const FOREIGN: u32 = 1 << 31;
+pub(crate) const FOREIGN: u32 = 1 << 31;
 
 /// The ID of a placeholder is this plus its number. The bits are the version and variant of a UUIDv8.
 const PLACEHOLDER: u128 = 8 << 76 | 2 << 62;
@@ -107,7 +107,7 @@ impl<'a> Versions<'a> {
     }
 
     /// Returns whether the recorded tickets were signed with a secret that the event does not have.
-    pub fn has_lost_secret(&self) -> bool {
+    pub(crate) fn has_lost_secret(&self) -> bool {
         let recorded = self.recorded.state.ticket_codes.secret;
         recorded.is_some() && recorded != self.current.state.ticket_codes.secret.map(fingerprint)
     }
@@ -141,7 +141,7 @@ fn renumber_custodians(posting: &mut Posting, numbers: &[u32]) {
     legs.sort_by_key(|leg| (leg.currency, leg.account));
 }
 
-pub fn index_or_push<T: PartialEq + Clone>(list: &mut Vec<T>, item: &T) -> u32 {
+pub(crate) fn index_or_push<T: PartialEq + Clone>(list: &mut Vec<T>, item: &T) -> u32 {
     let index = list.iter().position(|it| it == item);
     if index.is_none() {
         list.push(item.clone());
@@ -150,7 +150,7 @@ pub fn index_or_push<T: PartialEq + Clone>(list: &mut Vec<T>, item: &T) -> u32 {
 }
 
 /// Merges one value: the recorded one, unless it has changed since the restore.
-pub fn merge_value<T: PartialEq>([base, recorded, current]: [T; 3]) -> T {
+pub(crate) fn merge_value<T: PartialEq>([base, recorded, current]: [T; 3]) -> T {
     if current == base { recorded } else { current }
 }
 
@@ -160,7 +160,7 @@ pub fn holds(state: &SaleState) -> BTreeMap<HoldId, PricedHold> {
     state.holds.iter().map(priced).collect()
 }
 
-pub fn records_by_order(state: &SaleState, recorded: &SaleState) -> Records {
+pub(crate) fn records_by_order(state: &SaleState, recorded: &SaleState) -> Records {
     let (mut records, holds) = (Records::new(), holds(state));
     let orders = (0..).zip(&state.orders);
     for (number, order) in orders.filter(|(_, it)| !is_placeholder(it)) {
@@ -218,7 +218,7 @@ pub fn records_by_order(state: &SaleState, recorded: &SaleState) -> Records {
 }
 
 /// Returns a cancelled dummy order. It occupies a number, so that the orders after it keep theirs.
-pub fn placeholder(number: u32, placed_at_ms: u64) -> Order {
+pub(crate) fn placeholder(number: u32, placed_at_ms: u64) -> Order {
     let id = PLACEHOLDER | u128::from(number);
     Order {
         id: OrderId(id),
@@ -238,7 +238,7 @@ pub fn placeholder(number: u32, placed_at_ms: u64) -> Order {
     }
 }
 
-pub fn is_placeholder(order: &Order) -> bool {
+pub(crate) fn is_placeholder(order: &Order) -> bool {
     order.id.0 >> 32 == PLACEHOLDER >> 32
         && order.state == OrderState::Cancelled
         && order.payment.as_bytes() == PLACEHOLDER_REFERENCE
@@ -254,7 +254,7 @@ impl Record {
     }
 
     /// Returns whether the ticket at this position no longer belongs to the order.
-    pub fn has_lost_ticket(&self, place: u16) -> bool {
+    pub(crate) fn has_lost_ticket(&self, place: u16) -> bool {
         self.is_cancelled()
             || self
                 .after_sale
@@ -263,14 +263,14 @@ impl Record {
     }
 
     /// Returns whether it has a cancellation or a removed ticket (`gone`) that the other record lacks.
-    pub fn has_lost_more_than(&self, other: &Record) -> bool {
+    pub(crate) fn has_lost_more_than(&self, other: &Record) -> bool {
         let mut returned = self.after_sale.iter().flat_map(|record| &record.gone);
         (self.is_cancelled() && !other.is_cancelled())
             || returned.any(|place| !other.has_lost_ticket(*place))
     }
 
     /// Returns the exchanges for tickets of other events that the other record lacks.
-    pub fn rebookings_missing_from(&self, other: &Record) -> Vec<RebookDecision> {
+    pub(crate) fn rebookings_missing_from(&self, other: &Record) -> Vec<RebookDecision> {
         let lacks = |it: &RebookDecision| other.rebooked().all(|known| known.order != it.order);
         self.rebooked().filter(lacks).collect()
     }
@@ -281,7 +281,7 @@ impl Record {
     }
 
     /// Returns whether it has a sale, a return, an exchange or a posting that the other record lacks.
-    pub fn is_ahead_of(&self, other: &Record) -> bool {
+    pub(crate) fn is_ahead_of(&self, other: &Record) -> bool {
         (self.order.is_some() && other.order.is_none())
             || self.has_lost_more_than(other)
             || !self.rebookings_missing_from(other).is_empty()
@@ -289,7 +289,7 @@ impl Record {
     }
 
     /// Returns the postings that the other record lacks, whatever their times.
-    pub fn postings_missing_from(&self, other: &Record) -> Vec<(usize, Posting)> {
+    pub(crate) fn postings_missing_from(&self, other: &Record) -> Vec<(usize, Posting)> {
         let key = |posting: &Posting| {
             let legs = posting.legs.iter();
             let legs = legs.map(|leg| (leg.account, leg.currency, leg.amount));
@@ -312,7 +312,7 @@ impl Record {
     /// Returns whether this record exists only because a provider reported charges for a payment that the restore had
     /// lost. Each charge must be unmatched, and the recorded payment must either contain it or still be open to receive
     /// it.
-    pub fn is_early_report_of(&self, recorded: &Record) -> bool {
+    pub(crate) fn is_early_report_of(&self, recorded: &Record) -> bool {
         let (Some(reported), Some(payment)) = (&self.payment, &recorded.payment) else {
             return false;
         };
@@ -342,7 +342,7 @@ impl Record {
         sold.chain(self.hold.iter().flat_map(|(hold, _)| hold.seats.as_slice()))
     }
 
-    pub fn prices_mut(&mut self) -> impl Iterator<Item = &mut Arc<Price>> {
+    pub(crate) fn prices_mut(&mut self) -> impl Iterator<Item = &mut Arc<Price>> {
         let lapsed = self.payment.iter_mut().flat_map(|it| &mut it.lapsed);
         let held = self.hold.iter_mut().flat_map(|(_, price)| price);
         self.price
@@ -352,7 +352,7 @@ impl Record {
     }
 
     /// Returns the record's references to envelopes, the encrypted personal data in the vault.
-    pub fn envelopes_mut(&mut self) -> impl Iterator<Item = &mut u32> {
+    pub(crate) fn envelopes_mut(&mut self) -> impl Iterator<Item = &mut u32> {
         let contact = self.after_sale.iter_mut().flat_map(|record| {
             let customers = record.invoices.iter_mut().map(|it| &mut it.customer);
             let reversals = record.money.iter_mut().flat_map(|it| &mut it.reversals);

@@ -27,7 +27,10 @@ pub fn covers(base: &SaleState, later: &SaleState) -> bool {
 }
 
 /// Returns `current` with the recorded venue, or `None` if it has all recorded revisions already.
-pub fn widen(recorded: &SaleState, current: &SaleState) -> anyhow::Result<Option<SaleState>> {
+pub(crate) fn widen(
+    recorded: &SaleState,
+    current: &SaleState,
+) -> anyhow::Result<Option<SaleState>> {
     let [lost, own] = [recorded, current].map(|it| &it.extensions.plan.revisions);
     if own.starts_with(lost) && covers(recorded, current) {
         return Ok(None);

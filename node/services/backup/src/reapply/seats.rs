@@ -75,7 +75,7 @@ impl Occupancy {
 }
 
 /// Recomputes a state's planes and purposes from its holds and orders.
-pub fn rebuild_planes(state: &mut SaleState) {
+pub(crate) fn rebuild_planes(state: &mut SaleState) {
     let mut planes = cleared(&state.planes);
     let orders = state.orders.iter();
     let paid = orders.filter(|order| order.state == OrderState::Paid);
@@ -131,7 +131,7 @@ pub fn rebuild_planes(state: &mut SaleState) {
 }
 
 /// Blocks the available seats that were blocked as occupied between `base` and `recorded`.
-pub fn block_occupied(state: &mut SaleState, base: &SaleState, recorded: &SaleState) {
+pub(crate) fn block_occupied(state: &mut SaleState, base: &SaleState, recorded: &SaleState) {
     let mut all = occupied_seats(state);
     let old_count = all.len();
     for &(section, seat) in occupied_seats(recorded).difference(&occupied_seats(base)) {
@@ -169,7 +169,7 @@ pub fn block_occupied(state: &mut SaleState, base: &SaleState, recorded: &SaleSt
 }
 
 /// Returns the planes with nothing held or sold.
-pub fn cleared(planes: &[SectionPlanes]) -> Vec<SectionPlanes> {
+pub(crate) fn cleared(planes: &[SectionPlanes]) -> Vec<SectionPlanes> {
     let mut planes = planes.to_vec();
     for section in &mut planes {
         match section {

@@ -96,7 +96,7 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
 }
 
 /// Closes the sections that were closed or cancelled after the restore point.
-pub fn keep_closed_sections(base: &mut SaleState, last: &Extensions) {
+pub(crate) fn keep_closed_sections(base: &mut SaleState, last: &Extensions) {
     for (section, status) in &last.plan.statuses {
         if *status != SectionStatus::Retired && usize::from(*section) < base.planes.len() {
             let statuses = &mut Arc::make_mut(&mut base.extensions.plan).statuses;
@@ -106,7 +106,7 @@ pub fn keep_closed_sections(base: &mut SaleState, last: &Extensions) {
 }
 
 /// Gives an organiser its later vault, which has the people of the invoices and consents that are kept.
-pub fn keep_later_vault(base: &mut SaleState, last: &Sale) {
+pub(crate) fn keep_later_vault(base: &mut SaleState, last: &Sale) {
     let mut vault = last.export().vault;
     for entry in vault.iter_mut().flat_map(|it| &mut it.kept).flatten() {
         // Entries must stay in the order of log time, which goes back.
@@ -179,7 +179,7 @@ fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
 }
 
 /// Removes the opening time from an event's own schedule, which the resolver sends to the map.
-pub fn remove_opening_time(extensions: &mut Extensions) {
+pub(crate) fn remove_opening_time(extensions: &mut Extensions) {
     if let Some(entry) = &mut extensions.directory_entry
         && let Ok(mut schedule) = ScheduleSale::decode(entry.details.as_slice())
     {
@@ -189,7 +189,7 @@ pub fn remove_opening_time(extensions: &mut Extensions) {
 }
 
 /// Returns what an event keeps if it is restored with its last settings, but without orders.
-pub fn settings_of(last: Extensions) -> Extensions {
+pub(crate) fn settings_of(last: Extensions) -> Extensions {
     Extensions {
         protocol: Arc::default(),
         holders: last.holders,

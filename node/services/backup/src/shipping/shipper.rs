@@ -68,7 +68,7 @@ impl Shipper {
     }
 
     /// Ships the committed entries. A leader also proves that nothing else has been acknowledged.
-    pub fn ship_committed(&mut self, is_leader: bool) -> anyhow::Result<()> {
+    pub(crate) fn ship_committed(&mut self, is_leader: bool) -> anyhow::Result<()> {
         let claim = self.shared.claim()?;
         let mut cursor = match self.cursor.take() {
             Some(cursor) => cursor,

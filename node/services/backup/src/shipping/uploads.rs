@@ -13,7 +13,7 @@ use crate::layout::{REPAIRS, UPLOADS};
 use crate::uploads::{added_by, list, object_name, prune, read};
 
 /// The uploads in the map that are known to be in the store, or `None` if the store has to be listed.
-pub type StoredUploads = Option<BTreeSet<String>>;
+pub(crate) type StoredUploads = Option<BTreeSet<String>>;
 
 impl Shared {
     /// Ships the pictures that entries of the root group add.

@@ -25,17 +25,20 @@ pub const EVENT: u64 = 7;
 /// The event is created at this time and sells order 1 then.
 pub const START_MS: u64 = 1_700_000_000_000;
 /// The restore point.
-pub const POINT_MS: u64 = START_MS + 1_000;
+pub(crate) const POINT_MS: u64 = START_MS + 1_000;
 /// The time of order 2.
-pub const LATER_MS: u64 = START_MS + 2_000;
+pub(crate) const LATER_MS: u64 = START_MS + 2_000;
 /// All groups are backed up until then.
-pub const COMPLETE_MS: u64 = START_MS + 3_000;
+pub(crate) const COMPLETE_MS: u64 = START_MS + 3_000;
 
 impl Fixture {
     /// Returns a backup in which the event sells twice in group 1, and group 2 has no event. The timed `changes` are
     /// appended to the cluster map's log, and the `steps` of a move to group 1's. Without them, the next free log
     /// indexes of groups 0, 1 and 2 are 6, 7 and 1.
-    pub fn backup_with_sales(changes: Vec<(u64, Change)>, steps: Vec<(u64, Step)>) -> Fixture {
+    pub(crate) fn backup_with_sales(
+        changes: Vec<(u64, Change)>,
+        steps: Vec<(u64, Step)>,
+    ) -> Fixture {
         let (fixture, level) = (Fixture::new(), || {
             onsale_cluster::level::to_proto(2).unwrap()
         });
@@ -102,7 +105,7 @@ impl Fixture {
         self.log_until(group, first, COMPLETE_MS, payloads)
     }
 
-    pub fn log_until(
+    pub(crate) fn log_until(
         &self,
         group: GroupId,
         first: u64,
@@ -144,7 +147,7 @@ pub fn map_entry((at_ms, change): (u64, Change)) -> Bytes {
     log::MapEntry { changes }.encode_to_vec().into()
 }
 
-pub fn sale_entry((at_ms, body): (u64, Body)) -> Bytes {
+pub(crate) fn sale_entry((at_ms, body): (u64, Body)) -> Bytes {
     let part = log::Part {
         sale_id: EVENT,
         at_ms,
@@ -222,7 +225,7 @@ pub fn purchase(at_ms: u64, id: u128) -> [(u64, Body); 2] {
     ]
 }
 
-pub fn restore_options_at(at_ms: u64) -> restore::Options {
+pub(crate) fn restore_options_at(at_ms: u64) -> restore::Options {
     restore::Options {
         at_ms: Some(at_ms),
         ..Default::default()

@@ -177,12 +177,12 @@ impl Search {
     }
 
     /// Applies the filters with which a shop hides events from its buyers.
-    pub fn is_in_scope(&self, entry: &EventEntry) -> bool {
+    pub(crate) fn is_in_scope(&self, entry: &EventEntry) -> bool {
         has_name(self.organiser.as_ref(), &entry.organiser) && !(self.only_live && entry.test_mode)
     }
 
     /// Applies the other filters that do not need the sale's summary.
-    pub fn matches_entry(&self, entry: &EventEntry) -> bool {
+    pub(crate) fn matches_entry(&self, entry: &EventEntry) -> bool {
         let kind = entry.listing.as_deref().map_or("", |listing| &listing.kind);
         let starts = |range: &RangeInclusive<i64>| {
             entry.starts_at_ms != 0 && range.contains(&entry.starts_at_ms)
@@ -201,7 +201,7 @@ impl Search {
     ///
     /// The events that a filter has `excluded` also decide how far the words are relaxed, so that a filter never brings
     /// in new results.
-    pub fn find_words(
+    pub(crate) fn find_words(
         &mut self,
         hits: &[Hit],
         excluded: &[EventEntry],
@@ -239,14 +239,14 @@ impl Search {
     }
 
     /// Checks `place`, and that `find_words` has found the event.
-    pub fn matches_words(&self, entry: &EventEntry, summary: Option<&SaleSummary>) -> bool {
+    pub(crate) fn matches_words(&self, entry: &EventEntry, summary: Option<&SaleSummary>) -> bool {
         (self.words.is_empty() || self.distances.contains_key(&entry.sale))
             && (self.place.is_empty() || self.place.matches(places(entry, summary)))
     }
 
     /// Checks that the event is not over, if that is required, and that it overlaps the requested days in its own time
     /// zone.
-    pub fn matches_days(&self, entry: &EventEntry, summary: Option<&SaleSummary>) -> bool {
+    pub(crate) fn matches_days(&self, entry: &EventEntry, summary: Option<&SaleSummary>) -> bool {
         let starts_ms = entry.starts_at_ms;
         // An event without a date is never over, but falls on no day.
         if starts_ms == 0 {
@@ -268,7 +268,7 @@ impl Search {
     }
 
     /// Applies the filters on price and sale phase. The sort orders `Hot` and `Upcoming` also act as filters.
-    pub fn matches_summary(&self, summary: Option<&SaleSummary>) -> bool {
+    pub(crate) fn matches_summary(&self, summary: Option<&SaleSummary>) -> bool {
         let is_affordable = self.price.as_ref().is_none_or(|(currency, range)| {
             let prices = summary.and_then(|summary| summary.prices.as_ref());
             prices.is_some_and(|prices| {

@@ -51,7 +51,7 @@ impl Document {
 
 /// Caches documents by a hash of their texts, because folding costs far more than matching.
 #[derive(Default)]
-pub struct Documents(BTreeMap<u64, Arc<Document>>);
+pub(crate) struct Documents(BTreeMap<u64, Arc<Document>>);
 
 impl Documents {
     pub fn get(&mut self, names: &[&str], descriptions: &[&str]) -> Arc<Document> {

@@ -11,7 +11,7 @@ const STRIKES: u32 = 2;
 
 /// Compares the two sides of a flag. Index 0 counts calls with the flag off, and index 1 with it on.
 #[derive(Default)]
-pub struct Canary {
+pub(crate) struct Canary {
     current: [CohortCounts; 2],
     /// The numbers of waiting-room challenges issued and solved.
     challenged: u64,
@@ -23,7 +23,7 @@ pub struct Canary {
 }
 
 impl Canary {
-    pub fn observe_hold(&mut self, is_on: bool, has_failed: bool, is_slow: bool) {
+    pub(crate) fn observe_hold(&mut self, is_on: bool, has_failed: bool, is_slow: bool) {
         let side = &mut self.current[usize::from(is_on)];
         side.calls += 1;
         side.failed += u64::from(has_failed);

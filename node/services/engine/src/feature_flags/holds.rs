@@ -22,7 +22,7 @@ const SLOW: Duration = Duration::from_millis(250);
 type FlagStates = [Option<bool>; FEATURE_FLAGS_MAX];
 
 impl FeatureFlags {
-    pub fn apply_to_holds(&self, event: SaleId, calls: &mut Calls) {
+    pub(crate) fn apply_to_holds(&self, event: SaleId, calls: &mut Calls) {
         let flags = self.all();
         let mut holds: HashMap<u32, FlagStates> = HashMap::new();
         let (mut changed, mut start): (Option<Vec<u8>>, usize) = (None, 0);

@@ -2,10 +2,10 @@
 //! point is dropped and the spacing doubles, so that it covers a sale of minutes or of weeks.
 
 /// Must be even.
-pub const POINTS_MAX: usize = 64;
+pub(crate) const POINTS_MAX: usize = 64;
 
 /// A sale counts as sold out once this fraction is taken, because the last seats are scattered singles.
-pub const SOLD_OUT: f64 = 0.99;
+pub(crate) const SOLD_OUT: f64 = 0.99;
 
 /// The initial spacing of points. Samples do not arrive more often.
 const INITIAL_STEP_MS: u64 = 2_000;
@@ -33,7 +33,7 @@ pub struct Curve {
 
 impl Curve {
     /// Adds a sample, in chronological order. The curve starts at the last sample before any seat was taken.
-    pub fn add_sample(&mut self, now: Sample) {
+    pub(crate) fn add_sample(&mut self, now: Sample) {
         let last = self.last.replace(now);
         if self.taken.is_empty() {
             if now.taken == 0 {
@@ -106,7 +106,7 @@ impl Curve {
     }
 
     /// Returns the seconds from the last point to the last sample.
-    pub fn since_last_point_s(&self) -> f64 {
+    pub(crate) fn since_last_point_s(&self) -> f64 {
         let points = self.taken.len() as u64;
         let last_ms = self.start_ms + self.step_ms * points.saturating_sub(1);
         self.last().at_ms.saturating_sub(last_ms) as f64 / 1000.0

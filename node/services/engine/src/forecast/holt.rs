@@ -5,14 +5,14 @@
 
 /// The smoothing factors, which set how quickly the level and the trend adapt.
 #[derive(Clone, Copy, Debug)]
-pub struct Factors {
+pub(crate) struct Factors {
     pub level: f64,
     pub trend: f64,
 }
 
 /// A fitted model, as of the last point of its series.
 #[derive(Clone, Copy, Debug)]
-pub struct Smoothed {
+pub(crate) struct Smoothed {
     factors: Factors,
     level: f64,
     trend: f64,
@@ -22,7 +22,7 @@ pub struct Smoothed {
 
 impl Smoothed {
     /// Returns `None` if there are too few points, or the fit is not finite.
-    pub fn fit(points: &[f64], factors: Factors) -> Option<Smoothed> {
+    pub(crate) fn fit(points: &[f64], factors: Factors) -> Option<Smoothed> {
         // The errors from a zero initial state, and what one unit of initial level or trend adds to each.
         let (from_zero, ..) = factors.run(points.iter().copied(), (0.0, 0.0));
         let zeros = || points.iter().map(|_| 0.0);
@@ -54,7 +54,7 @@ impl Smoothed {
     }
 
     /// Returns the forecast `steps` ahead, and its standard deviation.
-    pub fn predict(&self, steps: usize) -> (f64, f64) {
+    pub(crate) fn predict(&self, steps: usize) -> (f64, f64) {
         let (h, Factors { level, trend }) = (steps as f64, self.factors);
         // The mean squared weight of the errors of the intervening steps.
         let weight = level * level + level * trend * h + trend * trend * h * (2.0 * h - 1.0) / 6.0;

@@ -18,7 +18,7 @@ use super::{Curve, Outlook, PredictionInterval};
 const REFRESH_MS: u64 = 5_000;
 
 /// The look-ahead times of the sold-seats metric, in seconds, with their labels.
-pub const LOOK_AHEADS: [(f64, &str); 2] = [(60.0, "1m"), (600.0, "10m")];
+pub(crate) const LOOK_AHEADS: [(f64, &str); 2] = [(60.0, "1m"), (600.0, "10m")];
 
 pub struct ForecastStore {
     started: Instant,
@@ -87,12 +87,12 @@ impl ForecastStore {
     }
 
     /// Drops every sale that is not in `led`.
-    pub fn retain_sales(&self, led: &BTreeSet<SaleId>) {
+    pub(crate) fn retain_sales(&self, led: &BTreeSet<SaleId>) {
         self.entries().retain(|sale, _| led.contains(sale));
     }
 
     /// Adds a sample to the sale's curve.
-    pub fn add_sample(&self, sale: SaleId, stats: &SaleStats) {
+    pub(crate) fn add_sample(&self, sale: SaleId, stats: &SaleStats) {
         let counts = &stats.counts;
         let taken = counts.held.saturating_add(counts.sold);
         let sample = Sample {
@@ -202,7 +202,7 @@ impl Entry {
 }
 
 /// Returns the times to forecast: those in `LOOK_AHEADS`, then the closing time if it is known.
-pub fn target_times(closes_in_s: Option<f64>) -> Vec<f64> {
+pub(crate) fn target_times(closes_in_s: Option<f64>) -> Vec<f64> {
     let ahead = LOOK_AHEADS.iter().map(|(seconds, _)| *seconds);
     ahead.chain(closes_in_s).collect()
 }

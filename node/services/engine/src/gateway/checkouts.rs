@@ -21,7 +21,7 @@ pub struct Counts {
 }
 
 impl Counts {
-    pub fn observe_answers(&self, calls: u32, is_slow: bool) {
+    pub(crate) fn observe_answers(&self, calls: u32, is_slow: bool) {
         self.answered.fetch_add(calls.into(), Relaxed);
         if is_slow {
             self.slow.fetch_add(calls.into(), Relaxed);

@@ -121,11 +121,11 @@ impl Tally {
         self.answers[class as usize][outcome as usize]
     }
 
-    pub fn for_command(&self, class: MetricCategory) -> u32 {
+    pub(crate) fn for_command(&self, class: MetricCategory) -> u32 {
         self.answers[class as usize].iter().sum()
     }
 
-    pub fn for_outcome(&self, outcome: Outcome) -> u32 {
+    pub(crate) fn for_outcome(&self, outcome: Outcome) -> u32 {
         let counts = self.answers.iter();
         counts.map(|counts| counts[outcome as usize]).sum()
     }

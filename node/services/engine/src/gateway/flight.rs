@@ -92,7 +92,7 @@ enum Verdict {
 }
 
 impl InFlightBatch {
-    pub fn first_attempt(
+    pub(crate) fn first_attempt(
         gateway: Gateway,
         sale: SaleId,
         calls: Calls,
@@ -141,7 +141,7 @@ impl InFlightBatch {
     }
 
     /// Attributes this attempt's BUSY answers to a full link in the metrics.
-    pub fn mark_link_full(&self) {
+    pub(crate) fn mark_link_full(&self) {
         self.link_full.store(true, Ordering::Relaxed);
     }
 
@@ -156,7 +156,7 @@ impl InFlightBatch {
         }
     }
 
-    pub fn set_peer(&self, node: NodeId) {
+    pub(crate) fn set_peer(&self, node: NodeId) {
         if let Some(span) = &self.span {
             span.goes_to(node);
         }

@@ -49,7 +49,7 @@ const ENDINGS: [&str; 9] = [
 
 /// The limit that caused a BUSY answer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum BusyCause {
+pub(crate) enum BusyCause {
     /// The node's limit on calls in flight.
     Calls,
     /// The node's limit on bytes in flight.

@@ -9,7 +9,7 @@ use prometheus::{IntGauge, IntGaugeVec, Opts, Registry};
 /// The number of channels that get their own series.
 pub const CHANNELS_MAX: usize = 32;
 /// The label that all further channels share.
-pub const OTHER_CHANNELS: &str = "other";
+pub(crate) const OTHER_CHANNELS: &str = "other";
 
 pub struct ChannelMetrics {
     seats: IntGaugeVec,

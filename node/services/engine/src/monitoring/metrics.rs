@@ -127,7 +127,7 @@ impl Totals {
     }
 
     /// Counts payments received for unknown events.
-    pub fn add_unmatched(&mut self, count: usize) {
+    pub(crate) fn add_unmatched(&mut self, count: usize) {
         if let Some(small) = self.by_size.first_mut() {
             // Index 2 is the payment state "unmatched".
             small.sales.payments[2] += count as u64;
@@ -135,7 +135,7 @@ impl Totals {
     }
 
     /// Counts a sale that has entered `phase` since the previous round.
-    pub fn count_phase(&mut self, phase: Phase) {
+    pub(crate) fn count_phase(&mut self, phase: Phase) {
         match phase {
             Phase::Announced => {}
             Phase::Open => self.phase_changes[0] += 1,

@@ -52,7 +52,7 @@ struct Ongoing {
 
 /// Tracks ongoing problems across polling rounds.
 #[derive(Default)]
-pub struct ProblemLog {
+pub(crate) struct ProblemLog {
     ongoing: BTreeMap<(SaleId, Problem), Ongoing>,
 }
 

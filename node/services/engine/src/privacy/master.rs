@@ -234,7 +234,7 @@ impl MasterKeys {
     }
 
     /// Returns the tags of a text's first words.
-    pub fn word_tags(&self, event_id: u64, text: &str) -> Vec<Tag> {
+    pub(crate) fn word_tags(&self, event_id: u64, text: &str) -> Vec<Tag> {
         // One tag is left for the last digits of the phone number.
         let words = normalize::words(text).take(WORDS_MAX - 1);
         words
@@ -265,7 +265,7 @@ impl MasterKeys {
         person::keys(name).iter().map(tag).collect()
     }
 
-    pub fn term_tags(&self, event_id: u64, terms: &Terms) -> Terms<Tag> {
+    pub(crate) fn term_tags(&self, event_id: u64, terms: &Terms) -> Terms<Tag> {
         terms.map(|term| self.hash(event_id, "word", term.as_bytes()))
     }
 

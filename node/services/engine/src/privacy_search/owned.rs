@@ -37,7 +37,7 @@ impl Search {
     }
 
     /// Returns the entries of an address's purchases, gifts and subscriptions.
-    pub async fn of_address(&self, mail: &str) -> Result<Findings, SearchFailure> {
+    pub(crate) async fn of_address(&self, mail: &str) -> Result<Findings, SearchFailure> {
         self.of_address_in(mail, self.events.of(None)).await
     }
 

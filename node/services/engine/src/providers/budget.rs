@@ -258,7 +258,7 @@ impl Budget {
     }
 
     /// Returns the payments per second that an event's waiting room may cause. Admitting rooms get equal shares.
-    pub fn payments_per_s(&self, event: u64, is_admitting: bool, now: Instant) -> f64 {
+    pub(crate) fn payments_per_s(&self, event: u64, is_admitting: bool, now: Instant) -> f64 {
         let mut state = self.lock();
         state
             .rooms
@@ -299,12 +299,12 @@ impl Budget {
         rows
     }
 
-    pub fn set_peers(&self, usage: Vec<Usage>) {
+    pub(crate) fn set_peers(&self, usage: Vec<Usage>) {
         self.lock().peers = usage;
     }
 
     /// Returns the counts since the last call.
-    pub fn take_counts(&self) -> Counts {
+    pub(crate) fn take_counts(&self) -> Counts {
         std::mem::take(&mut self.lock().counts)
     }
 

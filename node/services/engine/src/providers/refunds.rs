@@ -18,12 +18,12 @@ use onsale_payments::sandbox::{Charge, DisputeState, PaymentStatus, Refund, Refu
 use super::{Provider, ProviderClient, Reply};
 
 /// Returns the command that stops a refund which the provider will never make. It is empty for other steps.
-pub fn stop_commands(task: &PaymentTask, reason: &str) -> Vec<Command<'static>> {
+pub(crate) fn stop_commands(task: &PaymentTask, reason: &str) -> Vec<Command<'static>> {
     refusal_for(task, reason, true)
 }
 
 /// Returns the command that notes why a refund has to wait.
-pub fn delay_commands(task: &PaymentTask, reason: &str) -> Vec<Command<'static>> {
+pub(crate) fn delay_commands(task: &PaymentTask, reason: &str) -> Vec<Command<'static>> {
     refusal_for(task, reason, false)
 }
 

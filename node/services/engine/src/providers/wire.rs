@@ -53,11 +53,11 @@ pub(super) fn run_step<T>(
     (result, LAST_EXCHANGE.take())
 }
 
-pub fn exhausted() -> Failure {
+pub(crate) fn exhausted() -> Failure {
     Failure::Limited("the account's request budget is used up".into())
 }
 
-pub struct Https {
+pub(crate) struct Https {
     agent: Agent,
     budget: Arc<Budget>,
 }

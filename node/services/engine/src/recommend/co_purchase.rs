@@ -17,7 +17,7 @@ const SUPPORT_MIN: u64 = 5;
 const RATIO_MIN: f64 = 6.63;
 
 #[derive(Debug, Default)]
-pub struct CoPurchases {
+pub(crate) struct CoPurchases {
     buyers: HashMap<Pseudonym, Vec<SaleId>>,
 }
 

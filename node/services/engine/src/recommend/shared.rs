@@ -35,7 +35,7 @@ impl AlsoBought {
 
     /// Returns the related events, closest first. Returns `None` if that takes too long, but training continues for the
     /// next caller. `scope` is the organiser and the events to learn from.
-    pub async fn related_events(
+    pub(crate) async fn related_events(
         self: Arc<Self>,
         event: SaleId,
         scope: (String, Option<BTreeSet<SaleId>>),

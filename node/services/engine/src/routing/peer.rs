@@ -63,7 +63,7 @@ pub fn peer_request<T>(
 }
 
 /// Fetches an event from its leader, as `reader` sees it. `None` stands for staff.
-pub async fn event_at_peer(
+pub(crate) async fn event_at_peer(
     channel: PeerChannel,
     sale: SaleId,
     reader: Option<ReaderIdentity>,

@@ -116,7 +116,7 @@ impl EventIndex {
     }
 
     /// Returns the XOR of the contacts' checksums in the finished events that an organiser has now.
-    pub fn finished_checksum(&self, organiser: &str) -> u64 {
+    pub(crate) fn finished_checksum(&self, organiser: &str) -> u64 {
         self.organisers.get(organiser).map_or(0, |it| it.checksum)
     }
 

@@ -8,7 +8,7 @@ use super::span::{Sink, TracePart};
 
 pub const LOG_TARGET: &str = "onsale::trace";
 
-pub struct LogSink;
+pub(crate) struct LogSink;
 
 impl Sink for LogSink {
     fn export(&self, part: TracePart, metrics: &TraceMetrics) {

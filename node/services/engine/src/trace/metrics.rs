@@ -65,7 +65,7 @@ impl TraceMetrics {
         self.exported.inc_by(spans as u64);
     }
 
-    pub fn observe_dropped(&self, spans: usize) {
+    pub(crate) fn observe_dropped(&self, spans: usize) {
         self.dropped.inc_by(spans as u64);
     }
 }

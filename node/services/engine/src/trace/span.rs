@@ -118,7 +118,7 @@ pub(super) struct SaleSpan<'a> {
 }
 
 impl SaleSpan<'_> {
-    pub fn append_to(
+    pub(crate) fn append_to(
         &self,
         anchor: Anchor,
         mut new_id: impl FnMut() -> u64,

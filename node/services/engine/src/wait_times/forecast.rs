@@ -41,7 +41,7 @@ impl AdmissionRate {
 
 /// The admission history of each sale that was recently queried on this node.
 #[derive(Default)]
-pub struct Forecasts(Mutex<BTreeMap<SaleId, Samples>>);
+pub(crate) struct Forecasts(Mutex<BTreeMap<SaleId, Samples>>);
 
 /// Timestamps, each with the total number of admissions by then.
 #[derive(Default)]
@@ -49,7 +49,7 @@ struct Samples(VecDeque<(Instant, u64)>);
 
 impl Forecasts {
     /// Records the total number of admissions so far, and returns the admission rate.
-    pub fn look(&self, sale: SaleId, now: Instant, admitted: u64) -> Option<AdmissionRate> {
+    pub(crate) fn look(&self, sale: SaleId, now: Instant, admitted: u64) -> Option<AdmissionRate> {
         let mut sales = self.0.lock().unwrap_or_else(PoisonError::into_inner);
         let samples = sales.entry(sale).or_default();
         samples.push(now, admitted);

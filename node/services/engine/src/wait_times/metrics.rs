@@ -64,7 +64,12 @@ impl WaitMetrics {
     }
 
     /// `quoted` must not be zero.
-    pub fn observe_admitted(&self, quoted: Duration, quoted_p90: Duration, waited: Duration) {
+    pub(crate) fn observe_admitted(
+        &self,
+        quoted: Duration,
+        quoted_p90: Duration,
+        waited: Duration,
+    ) {
         self.error_seconds
             .observe(waited.abs_diff(quoted).as_secs_f64());
         self.ratio.observe(waited.div_duration_f64(quoted));
@@ -75,12 +80,12 @@ impl WaitMetrics {
     }
 
     /// Counts a visitor who left or was removed.
-    pub fn count_left(&self) {
+    pub(crate) fn count_left(&self) {
         self.left.inc();
     }
 
     /// Counts a visitor who was still waiting when the sale closed, or after a day.
-    pub fn count_never_admitted(&self) {
+    pub(crate) fn count_never_admitted(&self) {
         self.never_admitted.inc();
     }
 }

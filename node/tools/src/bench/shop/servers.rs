@@ -51,7 +51,10 @@ impl Server {
     }
 
     /// Starts one nginx process per core, which serve this response at `path`. Returns `None` if nginx is not installed.
-    pub async fn nginx(path: &str, response: &Response<'_>) -> anyhow::Result<Option<Server>> {
+    pub(crate) async fn nginx(
+        path: &str,
+        response: &Response<'_>,
+    ) -> anyhow::Result<Option<Server>> {
         let search = std::env::var_os("PATH").unwrap_or_default();
         let directories = std::env::split_paths(&search).chain([PathBuf::from("/usr/sbin")]);
         let Some(executable) = directories
@@ -98,7 +101,7 @@ impl Server {
             .sum()
     }
 
-    pub fn peak_bytes(&self) -> std::io::Result<u64> {
+    pub(crate) fn peak_bytes(&self) -> std::io::Result<u64> {
         self.processes.iter().map(Process::peak_bytes).sum()
     }
 

@@ -16,7 +16,7 @@ use tokio::io::{AsyncReadExt as _, AsyncWriteExt as _};
 use tokio::sync::{Notify, oneshot};
 
 /// This many calls fit into HTTP/2's initial window, so the client need not track flow control for sending.
-pub const CALLS_MAX: u32 = 256;
+pub(crate) const CALLS_MAX: u32 = 256;
 
 const HEAD_BYTES: usize = 9;
 const WINDOW: u32 = 1 << 20;

@@ -27,7 +27,7 @@ use crate::local::{api, provider};
 /// The number of buyers that the shop serves at once, not counting those on the provider's page.
 const CONCURRENCY: usize = 8;
 const PARTY_MAX: u8 = 4;
-pub const PARTY_MEAN: f64 = (1 + PARTY_MAX) as f64 / 2.0;
+pub(crate) const PARTY_MEAN: f64 = (1 + PARTY_MAX) as f64 / 2.0;
 /// The share of buyers who pay the shop instead of the provider.
 const SHOP_PAYMENT_SHARE: f64 = 0.25;
 /// Holds of buyers who walk away are short.
@@ -114,7 +114,7 @@ impl Crowd {
     }
 
     /// Pauses the buyers once `sold` seats are sold.
-    pub fn stop_at(&self, sold: u64) {
+    pub(crate) fn stop_at(&self, sold: u64) {
         self.stop_at.store(sold, Ordering::Relaxed);
     }
 
@@ -123,7 +123,7 @@ impl Crowd {
     }
 
     /// Simulates an admitted visitor until the party has its seats, its pass expires, or the season is sold out.
-    pub async fn run_visitor(
+    pub(crate) async fn run_visitor(
         self: Arc<Self>,
         visitor: Admitted,
         mut rng: StdRng,

@@ -99,7 +99,7 @@ impl Findings {
     }
 
     /// Adds the audits of the waiting room, the money and the gates.
-    pub fn with_audits(mut self, room: &Admissions, settlement: Settlement) -> Findings {
+    pub(crate) fn with_audits(mut self, room: &Admissions, settlement: Settlement) -> Findings {
         let after_sale = &settlement.after_sale;
         for (count, message) in [
             (room.out_of_order, "visitors were admitted out of order"),

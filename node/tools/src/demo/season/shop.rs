@@ -18,7 +18,7 @@ use crate::load::rejection;
 use crate::local::LocalCluster;
 
 /// The payment reference for money that the shop has collected itself.
-pub const COLLECTED: &str = "collected";
+pub(crate) const COLLECTED: &str = "collected";
 
 const ATTEMPT_MAX: Duration = Duration::from_secs(6);
 const CALL_MAX: Duration = Duration::from_secs(60);
@@ -101,7 +101,11 @@ impl Shop {
     }
 
     /// Releases the hold in one event alone.
-    pub async fn release_in(&self, event_id: u64, hold: Id) -> Outcome<pb::ReleaseHoldResponse> {
+    pub(crate) async fn release_in(
+        &self,
+        event_id: u64,
+        hold: Id,
+    ) -> Outcome<pb::ReleaseHoldResponse> {
         let request = pb::ReleaseHoldRequest {
             event_id,
             idempotency_key: bytes(self.id()),

@@ -18,7 +18,7 @@ const STEPS_S: [u64; 16] = [
 ];
 
 /// Returns the length of the rush: the time from the opening until sales reached 99% of their peak.
-pub fn main_selling_ms(result: &SaleResult) -> u64 {
+pub(crate) fn main_selling_ms(result: &SaleResult) -> u64 {
     let max = result.timeline.iter().map(|point| point.sold).max();
     let max = u64::from(max.unwrap_or(0));
     let mut timeline = result.timeline.iter();
@@ -105,7 +105,7 @@ fn round_step(max: u64) -> u64 {
 }
 
 /// Returns a round time step that covers `span_ms` in at most `steps` steps.
-pub fn time_step_ms(span_ms: u64, steps: u64) -> u64 {
+pub(crate) fn time_step_ms(span_ms: u64, steps: u64) -> u64 {
     let min_s = span_ms.div_ceil(steps * 1_000);
     // Beyond the listed steps, use whole days.
     let round = STEPS_S.into_iter().find(|step_s| *step_s >= min_s);

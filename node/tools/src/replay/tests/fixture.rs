@@ -100,7 +100,7 @@ pub struct Fixture {
     tickets_held: u64,
 }
 
-pub fn price_file(seats: u32, euros: u32) -> String {
+pub(crate) fn price_file(seats: u32, euros: u32) -> String {
     let mut text = "currency = \"EUR\"\n[[type]]\nid = \"adult\"\n[prices]\n".to_owned();
     for category in &hall(seats).seat_map.categories {
         writeln!(text, "{:?} = {euros}", category.name).unwrap();
@@ -464,14 +464,14 @@ impl Fixture {
 }
 
 /// A group's initial snapshot, if any, and the items that follow it.
-pub type GroupBackup = (Option<Bytes>, Vec<Item>);
+pub(crate) type GroupBackup = (Option<Bytes>, Vec<Item>);
 
-pub fn source_of(items: Vec<Item>) -> anyhow::Result<Source> {
+pub(crate) fn source_of(items: Vec<Item>) -> anyhow::Result<Source> {
     source_in(GROUP, &[(None, items)])
 }
 
 /// Reads the event from the backups of groups 1, 2 and so on. `group` is the one that currently owns it.
-pub fn source_in(group: u32, backup: &[GroupBackup]) -> anyhow::Result<Source> {
+pub(crate) fn source_in(group: u32, backup: &[GroupBackup]) -> anyhow::Result<Source> {
     let event = SaleEntry {
         sale_id: EVENT,
         group,

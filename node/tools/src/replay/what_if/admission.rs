@@ -63,7 +63,7 @@ impl<'a> Admitter<'a> {
         self.admitted[person]
     }
 
-    pub fn is_simulated(&self) -> bool {
+    pub(crate) fn is_simulated(&self) -> bool {
         matches!(self.admission, Admission::Simulated)
     }
 }

@@ -21,7 +21,7 @@ use crate::replay::tally::Cause;
 const PAUSE_MIN_MS: u64 = 1_000;
 
 /// One person's purchase in the scenario. The first tasks are the recorded purchases, and have the same indexes.
-pub struct Task {
+pub(crate) struct Task {
     pub person: usize,
     purchase: usize,
     /// Whether the purchase is copied from a stand-in.
@@ -34,7 +34,7 @@ pub struct Task {
 }
 
 impl Task {
-    pub fn from_log(intent: &Intentions) -> Vec<Task> {
+    pub(crate) fn from_log(intent: &Intentions) -> Vec<Task> {
         let purchases = intent.purchases.iter().enumerate();
         let tasks = purchases.map(|(number, purchase)| Task {
             person: purchase.person,

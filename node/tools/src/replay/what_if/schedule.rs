@@ -8,7 +8,7 @@ use onsale_domain::ids::OrderId;
 use crate::replay::intentions::LogTime;
 
 /// The position of an action that is not in the log. It sorts last within its millisecond.
-pub const UNRECORDED: usize = usize::MAX;
+pub(crate) const UNRECORDED: usize = usize::MAX;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Due {

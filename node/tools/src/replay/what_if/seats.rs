@@ -17,7 +17,7 @@ pub enum Fallback {
 }
 
 #[derive(Default)]
-pub struct Substitute {
+pub(crate) struct Substitute {
     lines: Vec<HoldLine>,
     seats: Vec<SeatRef>,
     sections: Vec<u16>,
@@ -43,7 +43,7 @@ impl Fallback {
     ];
 
     /// Returns the seats to request instead, or `None` if this fallback does not apply.
-    pub fn substitute(self, sale: &Sale, hold: &PlaceHold<'_>) -> Option<Substitute> {
+    pub(crate) fn substitute(self, sale: &Sale, hold: &PlaceHold<'_>) -> Option<Substitute> {
         let quantity = hold.lines.iter().map(places).fold(0, u16::saturating_add);
         if sale.available_admissions() < u32::from(quantity) {
             return None;

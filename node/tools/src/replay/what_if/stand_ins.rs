@@ -48,7 +48,7 @@ impl StandIns {
     }
 
     /// Picks a stand-in for a late payer. Returns when it was late and its retry, or `None` if it gave up.
-    pub fn late_payer(&self, person_index: usize) -> Option<(u64, usize)> {
+    pub(crate) fn late_payer(&self, person_index: usize) -> Option<(u64, usize)> {
         if self.late_payers.is_empty() {
             return None;
         }

@@ -160,7 +160,7 @@ impl Charge {
     }
 
     /// Returns the part of `refunded` that did not go through the provider.
-    pub fn refunded_manually(&self) -> i64 {
+    pub(crate) fn refunded_manually(&self) -> i64 {
         let manual = &self.outside_refunds().manual;
         sum(manual.iter().map(|(_, it)| it.amount))
     }

@@ -11,7 +11,7 @@ use crate::account::text::{id, items, reason, string};
 use crate::account::{Failure, outside_refund};
 use crate::sandbox::{Charge, Dispute, DisputeState, OutsideRefund, Refund, RefundState};
 
-pub const DISPUTES: &str = "/v1/customer/disputes";
+pub(crate) const DISPUTES: &str = "/v1/customer/disputes";
 
 impl Paypal {
     /// Adds all refunds of a capture, which only its order lists.
@@ -113,7 +113,11 @@ fn refund_number(refund: &Value) -> Option<u16> {
     payment.parse::<PaymentId>().ok().and(number.parse().ok())
 }
 
-pub fn add_own_refund(charge: &mut Charge, number: u16, refund: &Value) -> Result<(), Failure> {
+pub(crate) fn add_own_refund(
+    charge: &mut Charge,
+    number: u16,
+    refund: &Value,
+) -> Result<(), Failure> {
     let (state, (amount, _)) = (refund_state(refund), from_paypal(&refund["amount"])?);
     if state == RefundState::Failed {
         let status = string(&refund["status"]);
@@ -129,7 +133,7 @@ pub fn add_own_refund(charge: &mut Charge, number: u16, refund: &Value) -> Resul
     Ok(())
 }
 
-pub fn parse_dispute(case: &Value) -> Result<Dispute, Failure> {
+pub(crate) fn parse_dispute(case: &Value) -> Result<Dispute, Failure> {
     let (claimed, currency) = from_paypal(&case["dispute_amount"])?;
     let amount_of = |money: &Value| {
         let (amount, its_currency) = from_paypal(money).ok()?;

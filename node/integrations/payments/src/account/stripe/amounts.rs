@@ -38,7 +38,7 @@ impl Connect {
 
 /// Converts the amount of a new payment, unless it is below the minimum at docs.stripe.com/currencies. For other
 /// currencies the minimum depends on the exchange rate, and Stripe checks it.
-pub fn chargeable(amount: i64, currency: &str) -> Result<i64, Failure> {
+pub(crate) fn chargeable(amount: i64, currency: &str) -> Result<i64, Failure> {
     let minimum = match currency {
         "GBP" => 30,
         "AUD" | "BRL" | "CAD" | "CHF" | "EUR" | "INR" | "JPY" | "NZD" | "SGD" | "USD" => 50,
@@ -81,7 +81,7 @@ fn ratio(currency: &str) -> (i64, i64) {
     }
 }
 
-pub fn to_stripe(amount: i64, currency: &str) -> Result<i64, Failure> {
+pub(crate) fn to_stripe(amount: i64, currency: &str) -> Result<i64, Failure> {
     let (stripe_units, iso_units) = ratio(currency);
     let step = step(currency);
     let converted = (amount / iso_units)
@@ -94,7 +94,7 @@ pub fn to_stripe(amount: i64, currency: &str) -> Result<i64, Failure> {
     })
 }
 
-pub fn from_stripe(amount: i64, currency: &str) -> Result<i64, Failure> {
+pub(crate) fn from_stripe(amount: i64, currency: &str) -> Result<i64, Failure> {
     let (stripe_units, iso_units) = ratio(currency);
     let converted = (amount / stripe_units)
         .checked_mul(iso_units)

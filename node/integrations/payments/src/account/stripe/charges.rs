@@ -128,7 +128,7 @@ impl Stripe {
 }
 
 /// Returns the number of a refund that Onsale has made.
-pub fn refund_number(refund: &Value) -> Option<u16> {
+pub(crate) fn refund_number(refund: &Value) -> Option<u16> {
     string(&refund["metadata"]["number"]).parse().ok()
 }
 
@@ -158,11 +158,11 @@ pub fn add_refund(charge: &mut Charge, json: &Value) -> Result<(), Failure> {
     Ok(())
 }
 
-pub fn is_captured(charge: &Value) -> bool {
+pub(crate) fn is_captured(charge: &Value) -> bool {
     charge["status"] == "succeeded" && charge["captured"] == true
 }
 
-pub fn refund_state(refund: &Value) -> RefundState {
+pub(crate) fn refund_state(refund: &Value) -> RefundState {
     match string(&refund["status"]) {
         "succeeded" => RefundState::Done,
         "failed" | "canceled" => RefundState::Failed,

@@ -62,7 +62,7 @@ pub fn fields(
 }
 
 /// Removes a parameter that Stripe has rejected, and returns whether the payment can do without it.
-pub fn omit(fields: &mut Fields, rejected: &str) -> bool {
+pub(crate) fn omit(fields: &mut Fields, rejected: &str) -> bool {
     let optional = [EXCLUDED, "statement_descriptor", "customer_email", "locale"];
     let Some(part) = optional.into_iter().find(|part| rejected.contains(part)) else {
         return false;

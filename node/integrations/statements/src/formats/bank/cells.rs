@@ -40,7 +40,7 @@ pub fn cell(row: &[String], at: usize) -> &str {
     row.get(at).map_or("", String::as_str)
 }
 
-pub fn has_sign(amount: &str) -> bool {
+pub(crate) fn has_sign(amount: &str) -> bool {
     amount.contains(char::is_numeric)
         && (amount.contains(['-', '−', '+', '(']) || split_mark(amount).1.is_some())
 }
@@ -250,7 +250,7 @@ impl Reader {
     }
 
     /// Returns whether a booking text is only a word such as "Reversal".
-    pub fn is_labelled_as_return(&self, row: &[String]) -> bool {
+    pub(crate) fn is_labelled_as_return(&self, row: &[String]) -> bool {
         self.columns
             .each(&[Text])
             .any(|at| words::status(&words::value(cell(row, at))) == Some("reversed"))
@@ -438,7 +438,7 @@ impl Reader {
     }
 
     /// Returns the folded label of a row such as "Closing balance". A row with any other text is not such a row.
-    pub fn balance_label(&self, row: &[String]) -> Option<String> {
+    pub(crate) fn balance_label(&self, row: &[String]) -> Option<String> {
         let label = |cell: &str| {
             let folded = words::value(cell);
             let lists = [words::OPENING, words::CLOSING, words::BALANCE];

@@ -85,7 +85,7 @@ impl Column {
         self.field == Other && !self.is_mapped
     }
 
-    pub fn is_party(&self) -> bool {
+    pub(crate) fn is_party(&self) -> bool {
         has_part(&self.heading.whole, words::PARTY_PARTS)
             && !has_part(&self.heading.whole, "typ transaction activity")
     }
@@ -155,7 +155,7 @@ impl Columns {
         self.each(fields).next()
     }
 
-    pub fn lacks_direction(&self) -> bool {
+    pub(crate) fn lacks_direction(&self) -> bool {
         !self.is_signed && self.find(&[Direction]).is_none()
     }
 
@@ -168,7 +168,7 @@ impl Columns {
     }
 
     /// Finds the free column with the best of these headings.
-    pub fn headed(&self, list: &str) -> Option<usize> {
+    pub(crate) fn headed(&self, list: &str) -> Option<usize> {
         list.split(' ').find_map(|name| {
             self.all
                 .iter()

@@ -122,7 +122,7 @@ impl Sample {
 }
 
 /// Returns the only currency that is a whole value, stands beside a number, or follows "in".
-pub fn currency_in(cells: &[&String]) -> Option<String> {
+pub(crate) fn currency_in(cells: &[&String]) -> Option<String> {
     let values = cells
         .iter()
         .filter_map(|it| it.rsplit(':').next()?.rsplit(" in ").next());
@@ -140,7 +140,7 @@ fn only(values: impl Iterator<Item = String>) -> Option<String> {
 }
 
 /// Removes the `="…"` with which banks keep a spreadsheet from changing a value.
-pub fn unwrapped(mut cells: Vec<String>) -> Vec<String> {
+pub(crate) fn unwrapped(mut cells: Vec<String>) -> Vec<String> {
     for cell in &mut cells {
         if let Some(value) = cell.strip_prefix("=\"").and_then(|it| it.strip_suffix('"')) {
             *cell = value.to_owned();
@@ -153,7 +153,7 @@ fn filled(row: &[String]) -> usize {
     row.iter().filter(|it| !it.is_empty()).count()
 }
 
-pub fn is_known_header(row: &[String]) -> bool {
+pub(crate) fn is_known_header(row: &[String]) -> bool {
     if row.len() < 3 {
         return false;
     }
@@ -172,7 +172,7 @@ fn is_booking(row: &[String]) -> bool {
     filled(row) >= 3 && date.is_some_and(has_amount)
 }
 
-pub fn is_date(cell: &str) -> bool {
+pub(crate) fn is_date(cell: &str) -> bool {
     let fits = |order| time::parse(cell, &TimeZone::UTC, Some(order)).is_ok();
     // A spreadsheet's day number has no decimals, unlike most amounts of that size.
     let is_amount = cell.contains(['.', ',']) && money::parse(cell, 3).is_ok();
@@ -221,7 +221,7 @@ impl Heading {
         }
     }
 
-    pub fn is_among(&self, list: &str) -> bool {
+    pub(crate) fn is_among(&self, list: &str) -> bool {
         is_among(&self.whole, list) || is_among(&self.stem, list)
     }
 }

@@ -9,19 +9,19 @@ pub const DATE: &str = "bookingdate bookedon bookedat postingdate postdate poste
     datacontabile datadicontabilizzazione datadiregistrazione dataregistrazione fechacontable 记账日期 入账日期 date \
     transactiondate executiondate datum auftragsdatum erfassungsdatum transaktionsdatum dateoperation datedoperation \
     transactiedatum fecha fechaoperacion data dataoperazione datatransazione 交易日期 交易时间 日期";
-pub const VALUE_DATE: &str = "valuedate valutadate valutadatum wertstellung datedevaleur datevaleur datavaluta \
+pub(crate) const VALUE_DATE: &str = "valuedate valutadate valutadatum wertstellung datedevaleur datevaleur datavaluta \
     datadivaluta datadellavaluta fechavalor valuta valeur";
-pub const AMOUNT: &str = "amount transactionamount creditdebitamount betrag transaktionsbetrag umsatz bedrag \
+pub(crate) const AMOUNT: &str = "amount transactionamount creditdebitamount betrag transaktionsbetrag umsatz bedrag \
     transactiebedrag montant montantdelatransaction importe importo importodellatransazione 交易金额 金额 value";
-pub const CREDIT: &str = "credit credits creditamount amountcredit paidin moneyin deposit deposits haben gutschrift \
+pub(crate) const CREDIT: &str = "credit credits creditamount amountcredit paidin moneyin deposit deposits haben gutschrift \
     gutschriftsbetrag eingang montantcredite accredito accrediti accreditamento importodiaccredito entrate abono \
     记账金额收入 交易金额收入 收入 收入金额 贷方金额 贷方发生额";
 pub const DEBIT: &str = "debit debits debitamount amountdebit paidout moneyout withdrawal withdrawals soll belastung \
     belastungsbetrag lastschrift ausgang montantdebite addebito addebiti debito importodiaddebito uscite cargo \
     记账金额支出 交易金额支出 支出 支出金额 借方金额 借方发生额";
-pub const PART: &str =
+pub(crate) const PART: &str =
     "individualamount betragdetail einzelbetrag betrageinzelzahlung sousmontant importosingolo";
-pub const BALANCE: &str =
+pub(crate) const BALANCE: &str =
     "balance runningbalance saldo saldonachbuchung kontostand solde 余额 账户余额";
 pub const CURRENCY: &str = "currency currencycode ccy wahrung waehrung whg whrg munt devise monnaie monn moneda moneta \
     mon divisa 记账币种 币种";
@@ -29,27 +29,28 @@ pub const ID: &str = "transactionid banktransactionid transactionno transactionn
     acctsvcrref transaktionsid transaktionsnr transaktionsnummer bankreferenz zkbreferenz n°detransaction \
     nodetransaction nditransazione 交易流水号 流水号";
 pub const ACCOUNT: &str = "auftragskonto ibanauftragskonto ibankontoinhaber";
-pub const DIRECTION: &str =
+pub(crate) const DIRECTION: &str =
     "sh dc cd drcr crdr inout afbij sens sign segno vorzeichen debit credit isdebit iscredit";
 /// Headings that only occur in layouts whose debits are negative.
-pub const SIGNED_LAYOUTS: &str = "creditdebitamount auftragskonto ibanauftragskonto ibankontoinhaber auftraggeberkonto \
+pub(crate) const SIGNED_LAYOUTS: &str = "creditdebitamount auftragskonto ibanauftragskonto ibankontoinhaber auftraggeberkonto \
     wertstellungvaluta starteddate partneriban spendingcategory categorysplit transferwiseid checkorslip#";
-pub const CARD: &str =
+pub(crate) const CARD: &str =
     "card cardid cardno cardnumber karte kartennummer carte numerodecarte carta numerodicarta";
 
 // Parts of headings.
-pub const TEXT_PARTS: &str = "zweck remittance purpose referen description memo narrative details message text \
+pub(crate) const TEXT_PARTS: &str = "zweck remittance purpose referen description memo narrative details message text \
     mitteilung beschreibung bezeichnung omschrijving mededeling libelle communication concepto causale descrizione \
     testo dettagli comunicazione riferimento 附言 用途 摘要 备注";
-pub const DIRECTION_PARTS: &str = "direction richtung sollhaben debitcredit creditdebit debitkredit debitocredito \
+pub(crate) const DIRECTION_PARTS: &str = "direction richtung sollhaben debitcredit creditdebit debitkredit debitocredito \
     belastunggutschrift gutschriftbelastung addebitoaccredito cdtdbt 借贷 收支";
-pub const STATUS_PARTS: &str = "status statut statetype estado 状态";
-pub const TYPE_PARTS: &str = "typ tipo kind umsatzart auftragsart buchungsart transaktionsart 类型";
+pub(crate) const STATUS_PARTS: &str = "status statut statetype estado 状态";
+pub(crate) const TYPE_PARTS: &str =
+    "typ tipo kind umsatzart auftragsart buchungsart transaktionsart 类型";
 /// People, whose names can be any word.
-pub const PARTY_PARTS: &str = "name naam nom payer payee party partner sender recipient beneficia customer holder \
+pub(crate) const PARTY_PARTS: &str = "name naam nom payer payee party partner sender recipient beneficia customer holder \
     debtor creditor auftraggeber empfanger empfaenger begunstigt beguenstigt zahlungspflicht inhaber ordinante \
     from buyer client remitter originator absender kunde zahler emetteur mittente 户名 姓名 对方 付款人";
-pub const HARMLESS_PARTS: &str = "account konto compte conto iban bic swift bank branch filiale address adresse city \
+pub(crate) const HARMLESS_PARTS: &str = "account konto compte conto iban bic swift bank branch filiale address adresse city \
     country location categor kategor label tag note notiz comment remark bemerkung subject product channel mail \
     original foreign fremd ursprung estera";
 
@@ -69,16 +70,16 @@ const NOT_BOOKED: &str = "pending pdng processing scheduled declined failed reje
     交易失败 处理中";
 const REVERSED: &str = "reversed reversal reverted returned recalled storno storniert zuruckgebucht stornato \
     ruckuberweisung rueckueberweisung ruckbuchung rueckbuchung retoure 冲正 已退回";
-pub const OPENING: &str = "openingbalance balancebroughtforward alterkontostand anfangssaldo soldeinitial saldoiniziale 期初余额";
-pub const CLOSING: &str = "closingbalance balancecarriedforward neuerkontostand endsaldo schlusssaldo soldefinal saldofinale 期末余额";
+pub(crate) const OPENING: &str = "openingbalance balancebroughtforward alterkontostand anfangssaldo soldeinitial saldoiniziale 期初余额";
+pub(crate) const CLOSING: &str = "closingbalance balancecarriedforward neuerkontostand endsaldo schlusssaldo soldefinal saldofinale 期末余额";
 /// No listed value is longer, so longer cells need not be folded.
 const VALUE_BYTES_MAX: usize = 60;
 
-pub fn is_among(folded: &str, list: &str) -> bool {
+pub(crate) fn is_among(folded: &str, list: &str) -> bool {
     list.split(' ').any(|word| word == folded)
 }
 
-pub fn has_part(folded: &str, parts: &str) -> bool {
+pub(crate) fn has_part(folded: &str, parts: &str) -> bool {
     parts.split(' ').any(|part| folded.contains(part))
 }
 
@@ -114,7 +115,7 @@ pub fn direction(cell: &str) -> Option<&'static str> {
 }
 
 /// Returns whether a cell casts doubt on an amount without a sign.
-pub fn suggests_outgoing(cell: &str) -> bool {
+pub(crate) fn suggests_outgoing(cell: &str) -> bool {
     let is_doubtful = |word: &String| {
         is_among(
             word,
@@ -125,11 +126,11 @@ pub fn suggests_outgoing(cell: &str) -> bool {
 }
 
 /// Returns whether a whole cell says that money went out.
-pub fn is_outgoing(folded: &str) -> bool {
+pub(crate) fn is_outgoing(folded: &str) -> bool {
     is_among(folded, OUTGOING) || (folded.len() > 1 && is_among(folded, OUTGOING_ALONE))
 }
 
-pub fn is_booked(cell: &str) -> bool {
+pub(crate) fn is_booked(cell: &str) -> bool {
     is_among(&value(cell), BOOKED)
 }
 
@@ -151,7 +152,7 @@ pub fn status(folded: &str) -> Option<&'static str> {
 }
 
 /// Recognises a title such as "Pending transactions".
-pub fn is_pending_title(title: &str) -> bool {
+pub(crate) fn is_pending_title(title: &str) -> bool {
     let nouns = "transactions payments transfers umsatze umsaetze buchungen zahlungen operations movimenti 交易";
     let folded = value(title.trim_end_matches(':'));
     let rest = nouns

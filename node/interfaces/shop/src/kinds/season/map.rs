@@ -112,7 +112,7 @@ pub async fn page(
 }
 
 /// Serves the seats that are available on all dates, for the map's script.
-pub async fn seats_file(cx: Context) -> Reply {
+pub(crate) async fn seats_file(cx: Context) -> Reply {
     let sale = crate::offer::load(&cx, cx.id("event")?).await?;
     let dates = Dates::load(&cx, &sale)
         .await?

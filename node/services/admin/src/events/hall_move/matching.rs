@@ -123,7 +123,7 @@ impl Matching {
         })
     }
 
-    pub fn hints(&self) -> Hints {
+    pub(crate) fn hints(&self) -> Hints {
         let renames = self.sections.clone().into_iter();
         Hints {
             keep: self.staying.iter().copied().collect(),

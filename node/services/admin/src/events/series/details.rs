@@ -87,7 +87,7 @@ impl Admin {
     }
 
     /// Returns the details of an event's series. Until the organiser has it, they are what most dates have.
-    pub async fn series_details(&self, event_id: u64) -> Answer<SeriesDetails> {
+    pub(crate) async fn series_details(&self, event_id: u64) -> Answer<SeriesDetails> {
         let (series, organiser) = (
             self.series_id(event_id)?,
             self.event_entry(event_id)?.organiser,
@@ -121,7 +121,7 @@ impl Admin {
     }
 
     /// Checks a request, and returns the change that it makes to the details `old`.
-    pub fn check_details(
+    pub(crate) fn check_details(
         &self,
         event_id: u64,
         old: &SeriesDetails,
@@ -187,7 +187,7 @@ impl Admin {
     ///
     /// `since` is the version that the sale has followed, which owns the venue and address. The map owns the rest, and
     /// has its own version, because a restore can take back one without the other.
-    pub fn inherited_changes(
+    pub(crate) fn inherited_changes(
         &self,
         event_id: u64,
         details: &SeriesDetails,

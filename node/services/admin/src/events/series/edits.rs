@@ -96,7 +96,7 @@ impl SeriesEdit {
 
 impl Admin {
     /// Checks a task, and returns the ID of the series with the performances that it selects.
-    pub fn select_for_task(
+    pub(crate) fn select_for_task(
         &self,
         caller: &Operator,
         event_id: u64,

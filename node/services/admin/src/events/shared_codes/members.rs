@@ -32,7 +32,7 @@ impl Admin {
     }
 
     /// Waits until an event knows the offers that cover it. Until then, it must not get a price list with codes.
-    pub async fn join_offers(&self, event_id: u64) -> Answer<()> {
+    pub(crate) async fn join_offers(&self, event_id: u64) -> Answer<()> {
         let (organiser, series) = self.offer_scope(event_id)?;
         let (client, query) = (self.organiser_client(), covering(series));
         let overview = client

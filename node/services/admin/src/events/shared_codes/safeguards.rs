@@ -15,7 +15,11 @@ use crate::Admin;
 
 impl Admin {
     /// Shares the single-use codes of a price list with the event's series, before new dates copy it. Returns warnings.
-    pub async fn share_single_use_codes(&self, event_id: u64, list: &List) -> Answer<Vec<String>> {
+    pub(crate) async fn share_single_use_codes(
+        &self,
+        event_id: u64,
+        list: &List,
+    ) -> Answer<Vec<String>> {
         let (organiser, series) = self.offer_scope(event_id)?;
         let targets = list.single_use_targets();
         let wanted =

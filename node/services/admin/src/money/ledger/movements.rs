@@ -19,9 +19,9 @@ pub enum Collector {
 }
 
 /// The amount and timestamp of each ledger entry on a provider's account, by order.
-pub type PostingTimes = HashMap<OrderId, Vec<(i64, u64)>>;
+pub(crate) type PostingTimes = HashMap<OrderId, Vec<(i64, u64)>>;
 
-pub fn posting_times(ledger: &Ledger) -> PostingTimes {
+pub(crate) fn posting_times(ledger: &Ledger) -> PostingTimes {
     let mut times = PostingTimes::new();
     for posting in ledger.postings().filter(|it| it.cause != Cause::Transfer) {
         let legs = posting.legs.iter();
@@ -44,7 +44,7 @@ impl Collector {
     }
 
     /// Returns the order at `index`, or `None` if this collector moved no money for it.
-    pub fn order_at(
+    pub(crate) fn order_at(
         &self,
         (event, sale): (u64, &Sale),
         index: u32,

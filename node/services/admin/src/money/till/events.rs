@@ -53,7 +53,7 @@ impl TillEvent {
 impl Caller {
     /// Calls `local` for each event, or requests `/v1/events/{id}/{route}` from its leader if that is another node.
     /// Returns the results, and the events that are unavailable.
-    pub async fn query_each_event<'a, T: DeserializeOwned>(
+    pub(crate) async fn query_each_event<'a, T: DeserializeOwned>(
         &self,
         events: &[SaleEntry],
         route: &str,

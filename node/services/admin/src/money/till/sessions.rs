@@ -103,7 +103,7 @@ pub struct TillSession {
 }
 
 #[derive(Default, Serialize, JsonSchema)]
-pub struct CashRecord {
+pub(crate) struct CashRecord {
     at: String,
     clerk: String,
     amount: i64,

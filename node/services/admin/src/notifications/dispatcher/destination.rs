@@ -32,7 +32,7 @@ use crate::notifications::messages::{Draft, RenderContext, format_for};
 /// How many events can call a webhook at once, if each uses one connection.
 const EVENTS_MAX: usize = 4;
 /// The most sign-in emails that can wait for one destination.
-pub const SIGN_INS_MAX: usize = 2_000;
+pub(crate) const SIGN_INS_MAX: usize = 2_000;
 const STOPPING: &str = "the node is shutting down";
 
 pub struct Destination {
@@ -273,7 +273,7 @@ impl Destination {
     }
 
     /// Makes one attempt at a message that is in no outbox.
-    pub async fn send_directly(
+    pub(crate) async fn send_directly(
         &self,
         message: Notification,
         to: &Person,
@@ -344,13 +344,13 @@ impl Destination {
     }
 
     /// Records an open circuit breaker as the last error, unless a failure opened it.
-    pub fn record_open_breaker(&self) {
+    pub(crate) fn record_open_breaker(&self) {
         if self.breaker.failures() == 0 {
             *lock(&self.last_error) = "an operator has opened its circuit breaker".into();
         }
     }
 
-    pub fn record_error(&self, event_id: u64, reason: String) {
+    pub(crate) fn record_error(&self, event_id: u64, reason: String) {
         tracing::warn!(
             destination = self.config.name,
             event_id,
@@ -378,7 +378,7 @@ fn without_addresses(cause: &str) -> String {
 
 /// Returns the part of a cause that is safe to keep after personal data is erased. A webhook's response can quote
 /// anything from its payload.
-pub fn storable(cause: &str, is_webhook: bool) -> String {
+pub(crate) fn storable(cause: &str, is_webhook: bool) -> String {
     let words_max = if is_webhook && cause.starts_with("HTTP ") {
         2 // Only "HTTP" and the status.
     } else {

@@ -24,7 +24,7 @@ impl DeliveryMetrics {
         registry.register(Box::new(self.0.clone()))
     }
 
-    pub fn count_attempt(&self, carries: PayloadKind, error: Option<&DeliveryError>) {
+    pub(crate) fn count_attempt(&self, carries: PayloadKind, error: Option<&DeliveryError>) {
         let kind = match carries {
             PayloadKind::Email => "email",
             PayloadKind::Sms => "sms",

@@ -147,7 +147,7 @@ impl Queue {
     }
 
     /// Returns whether a connection is idle because no message is ready.
-    pub fn is_starved(&self, now_ms: u64) -> bool {
+    pub(crate) fn is_starved(&self, now_ms: u64) -> bool {
         self.outage.is_none()
             && self.sending < self.connections
             && self.ready(now_ms).next().is_none()
@@ -201,7 +201,7 @@ impl Queue {
     }
 
     /// Drops a listed message that a newer one replaces.
-    pub fn supersede(&mut self, sequence: u32) {
+    pub(crate) fn supersede(&mut self, sequence: u32) {
         let item = self.items.entry(sequence).or_default();
         item.is_superseded = true;
         if item.state != State::Sending {
@@ -361,7 +361,7 @@ impl Queue {
 
     /// Returns the progress since the last call and treats it as recorded. The caller adds the destination and reset
     /// count.
-    pub fn take_progress(&mut self) -> Option<Attempts> {
+    pub(crate) fn take_progress(&mut self) -> Option<Attempts> {
         let (next, previous) = self.frontier();
         let from = std::mem::replace(&mut self.recorded, next);
         let mut progress = Attempts {

@@ -10,7 +10,7 @@ use tokio::runtime::{Builder, Runtime};
 use tokio::task::JoinHandle;
 
 /// At a lower priority, emails would wait for the end of a sale that keeps the machine busy.
-pub const NICENESS_MAX: i32 = 10;
+pub(crate) const NICENESS_MAX: i32 = 10;
 const THREADS_MAX: usize = 16_384;
 
 /// Only the blocking threads of these runtimes are used. The second has those with a lower priority.

@@ -33,7 +33,7 @@ pub struct Claim {
 
 /// One sale's share of the window: its claims, and the deliveries that await their record.
 #[derive(Default)]
-pub struct Unrecorded {
+pub(crate) struct Unrecorded {
     /// Cancels the messages that have not been transferred. As the first field, it is dropped before any slot is freed.
     recorder: Arc<()>,
     /// The time, sequence number and slot of each delivery, oldest first.
@@ -50,7 +50,7 @@ impl Unrecorded {
         self.deliveries.first().map(|it| it.0)
     }
 
-    pub fn is_stalled(&self) -> bool {
+    pub(crate) fn is_stalled(&self) -> bool {
         self.is_stalled
     }
 
@@ -58,7 +58,7 @@ impl Unrecorded {
         window.claim(&self.recorder)
     }
 
-    pub fn cancel_claims(&mut self) {
+    pub(crate) fn cancel_claims(&mut self) {
         self.recorder = Arc::default();
     }
 
@@ -93,7 +93,7 @@ impl Window {
     }
 
     /// Returns whether sending would stall if these slots stayed occupied any longer.
-    pub fn is_short_of(&self, occupied: usize) -> bool {
+    pub(crate) fn is_short_of(&self, occupied: usize) -> bool {
         2 * occupied >= self.size
             || (8 * occupied >= self.size && self.slots.available_permits() == 0)
     }
@@ -122,11 +122,11 @@ impl Claim {
         may_send
     }
 
-    pub fn was_refused(&self) -> bool {
+    pub(crate) fn was_refused(&self) -> bool {
         self.was_refused.get()
     }
 
-    pub fn into_slot(self) -> Option<Slot> {
+    pub(crate) fn into_slot(self) -> Option<Slot> {
         self.slot.into_inner().flatten()
     }
 }

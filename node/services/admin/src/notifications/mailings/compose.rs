@@ -21,7 +21,7 @@ use crate::notifications::context::load_logo;
 type Visit = Option<(SaleId, Option<u64>)>;
 
 /// It lasts for one window, so that a changed profile or date reaches the remaining recipients.
-pub struct Composer<'a> {
+pub(crate) struct Composer<'a> {
     admin: &'a Admin,
     content: &'a Content,
     profile: Profile,

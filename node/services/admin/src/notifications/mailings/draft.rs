@@ -49,7 +49,7 @@ pub async fn check(
     ))
 }
 
-pub fn check_time(content: &Content, now_ms: u64) -> Result<(), Problem> {
+pub(crate) fn check_time(content: &Content, now_ms: u64) -> Result<(), Problem> {
     let allowed = now_ms.saturating_sub(LATE_MS_MAX)..now_ms + AHEAD_MS_MAX;
     if content.send_at_ms != 0 && !allowed.contains(&content.send_at_ms) {
         return Err(bad_time());

@@ -46,7 +46,7 @@ type Routed = BTreeMap<Key, (FoundHolder, Arc<Destination>)>;
 type People = BTreeMap<Key, Option<Recipient>>;
 
 impl Recipient {
-    pub fn in_language(&self, language: &str) -> Recipient {
+    pub(crate) fn in_language(&self, language: &str) -> Recipient {
         let mut reader = self.clone();
         reader.person.language = language.to_owned();
         reader
@@ -179,7 +179,7 @@ impl<'a> Recipients<'a> {
         })
     }
 
-    pub fn default_route(self) -> Result<Arc<Destination>, Problem> {
+    pub(crate) fn default_route(self) -> Result<Arc<Destination>, Problem> {
         if !self.admin.sends_email(self.organiser) {
             return Err(conflict(onsale_units::message!("mailing.no_server")));
         }
@@ -201,7 +201,7 @@ impl<'a> Recipients<'a> {
         })
     }
 
-    pub fn event_states(self) -> BoxFuture<'a, Result<Events, Problem>> {
+    pub(crate) fn event_states(self) -> BoxFuture<'a, Result<Events, Problem>> {
         Box::pin(async move {
             let (client, events) = (self.admin.customer_client()?, self.events());
             client.event_states(events).await.map_err(unavailable)

@@ -181,7 +181,7 @@ impl TicketFacts {
 }
 
 impl Terms {
-    pub fn has_entry_times(&self) -> bool {
+    pub(crate) fn has_entry_times(&self) -> bool {
         self.entry_ms.first().is_some_and(|it| *it != (0, 0))
     }
 }
@@ -196,7 +196,7 @@ impl Occasion {
     }
 
     /// Returns the type of a message that only email carries.
-    pub fn email_only_kind(&self) -> Option<&'static str> {
+    pub(crate) fn email_only_kind(&self) -> Option<&'static str> {
         match self {
             Occasion::GiftOffered(..) => Some("ticket.gift_offered"),
             Occasion::GiftCameBack(_) => Some("ticket.given_back"),
@@ -208,7 +208,7 @@ impl Occasion {
         }
     }
 
-    pub fn is_purchase(&self) -> bool {
+    pub(crate) fn is_purchase(&self) -> bool {
         use IssueReason::{Exchange, Resale, Season};
         matches!(
             self,
@@ -217,7 +217,7 @@ impl Occasion {
     }
 
     /// Returns whether the buyer has entered their details for this purchase. An exchange inherits them.
-    pub fn is_checkout(&self) -> bool {
+    pub(crate) fn is_checkout(&self) -> bool {
         self.is_purchase() && !matches!(self, Occasion::Issued(IssueReason::Exchange))
     }
 }

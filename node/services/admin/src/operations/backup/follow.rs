@@ -12,7 +12,7 @@ use crate::Admin;
 const POLL_INTERVAL: Duration = Duration::from_secs(1);
 
 #[derive(Default)]
-pub struct Followed {
+pub(crate) struct Followed {
     /// The settings that were last applied and copied without an error.
     settings: Option<PutBackup>,
     running: Option<Destination>,

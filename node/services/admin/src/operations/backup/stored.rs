@@ -16,7 +16,7 @@ use prost::Message as _;
 
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(5);
 
-pub fn without_secrets(stored: &PutBackup) -> BackupDestination {
+pub(crate) fn without_secrets(stored: &PutBackup) -> BackupDestination {
     BackupDestination {
         location: stored.location.clone(),
         endpoint: stored.endpoint.clone(),
@@ -28,7 +28,7 @@ pub fn without_secrets(stored: &PutBackup) -> BackupDestination {
     }
 }
 
-pub fn encrypt(destination: Destination, master: &MasterKeys) -> Option<PutBackup> {
+pub(crate) fn encrypt(destination: Destination, master: &MasterKeys) -> Option<PutBackup> {
     let Destination { settings, key } = destination;
     let mut put = PutBackup {
         is_on: true,
@@ -47,7 +47,7 @@ pub fn encrypt(destination: Destination, master: &MasterKeys) -> Option<PutBacku
     Some(put)
 }
 
-pub fn decrypt(stored: &PutBackup, master: &MasterKeys) -> anyhow::Result<Destination> {
+pub(crate) fn decrypt(stored: &PutBackup, master: &MasterKeys) -> anyhow::Result<Destination> {
     let secrets = master.decrypt_secret(&backup_context(stored), &stored.encrypted_secrets);
     let parts = secrets.as_deref().and_then(|it| it.split_at_checked(64));
     let (key, secret) = parts.context(
@@ -72,7 +72,7 @@ pub fn open(destination: &Destination, allow_private: &[String]) -> anyhow::Resu
     })))
 }
 
-pub fn write_copy(data_dir: &Path, stored: &PutBackup) -> io::Result<()> {
+pub(crate) fn write_copy(data_dir: &Path, stored: &PutBackup) -> io::Result<()> {
     let file = data_dir.join(SETTINGS_COPY);
     let draft = file.with_extension("new");
     fs::write(&draft, stored.encode_to_vec())?;

@@ -130,7 +130,12 @@ impl Schedule {
         !self.last.subjects.is_empty()
     }
 
-    pub fn mark_sent(&mut self, occasion: Occasion, mut subjects: BTreeSet<String>, now: Instant) {
+    pub(crate) fn mark_sent(
+        &mut self,
+        occasion: Occasion,
+        mut subjects: BTreeSet<String>,
+        now: Instant,
+    ) {
         if !self.is_announced() {
             // A problem that returns within a day of its resolution is flapping.
             self.last.is_recurring = self.last.sequence > 0 && now - self.sent_at < DAY;
@@ -157,7 +162,7 @@ impl Schedule {
         }
     }
 
-    pub fn last_email(&self, now: Instant) -> Option<ProblemEmail> {
+    pub(crate) fn last_email(&self, now: Instant) -> Option<ProblemEmail> {
         (self.last.sequence > 0).then(|| ProblemEmail {
             age_s: (now - self.sent_at).min(DAY).as_secs() as u32,
             ..self.last.clone()

@@ -23,7 +23,7 @@ type EventOrder = (SaleId, OrderId);
 
 /// The known exchanges, keyed by their new order.
 #[derive(Default)]
-pub struct Exchanges {
+pub(crate) struct Exchanges {
     terms: BTreeMap<EventOrder, Rebooking>,
     /// The exchanges that may lack a step, each with whether the old event agreed, if that is known.
     open: BTreeMap<EventOrder, Option<bool>>,
@@ -32,7 +32,7 @@ pub struct Exchanges {
 }
 
 impl Exchanges {
-    pub fn add_state(&mut self, event: SaleId, sale: &Sale) {
+    pub(crate) fn add_state(&mut self, event: SaleId, sale: &Sale) {
         for rebooking in &sale.after_sale_header().rebookings {
             let new = (event, rebooking.trade_in.new_order);
             self.terms.insert(new, rebooking.clone());
@@ -65,7 +65,7 @@ impl Exchanges {
     }
 
     /// Notes a finished exchange that the old event knows nothing of. Call it after `add_state`.
-    pub fn add_finish(&mut self, event: SaleId, command: &Service) {
+    pub(crate) fn add_finish(&mut self, event: SaleId, command: &Service) {
         if let Service::Rebook { step } = command
             && let RebookStep::Finish {
                 order,
@@ -77,7 +77,7 @@ impl Exchanges {
         }
     }
 
-    pub fn add_terms(&mut self, event: SaleId, command: &Service) {
+    pub(crate) fn add_terms(&mut self, event: SaleId, command: &Service) {
         if let Service::Rebook { step } = command
             && let RebookStep::Begin { rebooking, .. } = &**step
         {
@@ -91,12 +91,12 @@ impl Exchanges {
         }
     }
 
-    pub fn lacks_terms(&self) -> bool {
+    pub(crate) fn lacks_terms(&self) -> bool {
         self.open.keys().any(|new| !self.terms.contains_key(new))
     }
 
     /// Makes the open exchanges end as they did after the restore point.
-    pub fn adopt_decisions(&mut self, later: &mut Events<'_>) -> anyhow::Result<()> {
+    pub(crate) fn adopt_decisions(&mut self, later: &mut Events<'_>) -> anyhow::Result<()> {
         for (new, terms) in &self.terms {
             self.open.insert(*new, decision(later, terms)?);
         }
@@ -126,7 +126,11 @@ impl Exchanges {
     }
 
     /// Lists the exchanges since `from_ms` whose new order is not in the backup.
-    pub fn list_lost(&self, events: &mut Events<'_>, from_ms: u64) -> anyhow::Result<Vec<String>> {
+    pub(crate) fn list_lost(
+        &self,
+        events: &mut Events<'_>,
+        from_ms: u64,
+    ) -> anyhow::Result<Vec<String>> {
         let mut notes = Vec::new();
         for (new, (old, reversal)) in &self.traded_in {
             if reversal.at_ms < from_ms

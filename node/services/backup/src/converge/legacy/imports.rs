@@ -21,7 +21,7 @@ const NAMED_MAX: usize = 20;
 
 /// The imports found in the backup, by import ID.
 #[derive(Default)]
-pub struct Imports(BTreeMap<u128, Import>);
+pub(crate) struct Imports(BTreeMap<u128, Import>);
 
 #[derive(Default)]
 struct Import {
@@ -36,7 +36,7 @@ struct Import {
 
 impl Imports {
     /// Records the committed imports, and the one under way, from an event's restored state.
-    pub fn add_state(&mut self, event: SaleId, sale: &Sale) {
+    pub(crate) fn add_state(&mut self, event: SaleId, sale: &Sale) {
         let imports = &sale.after_sale_header().imports;
         let ended = imports.ended.iter();
         for (id, _) in ended.filter(|(_, is_committed)| *is_committed) {
@@ -56,7 +56,7 @@ impl Imports {
     }
 
     /// Records a step from the log, after `add_state`. A step `is_late` if some log ends before it.
-    pub fn add_step(&mut self, event: SaleId, command: &Service, is_late: bool) {
+    pub(crate) fn add_step(&mut self, event: SaleId, command: &Service, is_late: bool) {
         if let Service::Import { id, step } = command
             && let Some(import) = self.0.get_mut(id)
         {

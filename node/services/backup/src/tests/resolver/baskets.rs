@@ -17,7 +17,7 @@ use super::{
 pub const ORDER: OrderId = OrderId(1);
 pub const PRICE: i64 = 1_000;
 
-pub fn priced_sales() -> Sales {
+pub(crate) fn priced_sales() -> Sales {
     let account = BankAccount {
         holder: "Opera".into(),
         iban: "DE89370400440532013000".into(),

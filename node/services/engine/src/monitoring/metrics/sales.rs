@@ -108,7 +108,7 @@ impl SaleGauges {
         })
     }
 
-    pub fn for_size(&self, size: Size) -> SaleMetrics {
+    pub(crate) fn for_size(&self, size: Size) -> SaleMetrics {
         let size = size.name();
         SaleMetrics {
             sales: self.sales.with_label_values(&[size]),

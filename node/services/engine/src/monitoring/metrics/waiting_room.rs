@@ -94,7 +94,7 @@ pub struct RoomGauges {
 }
 
 /// The series for one event size.
-pub struct RoomMetrics {
+pub(crate) struct RoomMetrics {
     rooms: [IntGauge; 4],
     visitors: [IntGauge; 2],
     visitor_events: [IntCounter; 6],
@@ -149,7 +149,7 @@ impl RoomGauges {
         })
     }
 
-    pub fn for_size(&self, size: Size) -> RoomMetrics {
+    pub(crate) fn for_size(&self, size: Size) -> RoomMetrics {
         let size = size.name();
         RoomMetrics {
             rooms: ROOM_STATES.map(|state| self.rooms.with_label_values(&[size, state])),

@@ -35,7 +35,7 @@ pub(super) struct Share {
 }
 
 /// The right to send one email now.
-pub struct Turn {
+pub(crate) struct Turn {
     destination: Arc<Destination>,
     permits: [OwnedSemaphorePermit; 2],
 }
@@ -77,7 +77,7 @@ fn count_turn(
 
 impl Destination {
     /// Waits until there is spare capacity. The caller may give up at any time.
-    pub async fn bulk_turn(self: Arc<Self>) -> Result<Turn, &'static str> {
+    pub(crate) async fn bulk_turn(self: Arc<Self>) -> Result<Turn, &'static str> {
         if let BreakerState::Open | BreakerState::HeldOpen = self.breaker.current_state() {
             return Err("the mail server's circuit breaker is open");
         }
