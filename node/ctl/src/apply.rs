@@ -14,6 +14,7 @@ use onsale_api::performance::Details;
 use onsale_api::requests::{Note, Rules};
 use onsale_api::responses::{Applied, ChangedEvent, EventEntry, EventList, EventSummary};
 use onsale_api::{local_time, timestamp};
+use onsale_units::Message;
 use serde::Serialize;
 use serde_json::json;
 
@@ -194,7 +195,7 @@ fn execute(
     desired: &DesiredEvent,
     event: Option<u64>,
     step: Step,
-    warnings: &mut Vec<String>,
+    warnings: &mut Vec<Message>,
 ) -> anyhow::Result<u64> {
     let spec = &desired.spec;
     // Without an ID, this is the first step, which creates the event. Its opening is scheduled by a later step.

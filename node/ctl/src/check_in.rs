@@ -161,7 +161,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             ]
             .contains(&&*verdict.reason);
             if needs_document && args.by != "code" {
-                verdict.advice += &format!(" (type {DOCUMENT_MARK} before the number)");
+                let advice = &verdict.advice;
+                verdict.advice =
+                    format!("{advice} (type {DOCUMENT_MARK} before the number)").into();
             }
             awaiting_document = needs_document.then_some(request);
             writeln!(std::io::stdout(), "{}", args.format(&verdict, is_offline))?;

@@ -21,7 +21,8 @@ pub(crate) fn for_terminal(mut problem: Problem) -> Problem {
 
     let noun = match problem.reason.as_str() {
         "UNKNOWN_EVENT" => {
-            problem.detail += ". A number is always read as an ID, never as a name";
+            let advice = "A number is always read as an ID, never as a name";
+            problem.detail = format!("{}. {advice}", problem.detail).into();
             "events"
         }
         "UNKNOWN_KEY" => "keys",
@@ -38,7 +39,11 @@ pub(crate) fn for_terminal(mut problem: Problem) -> Problem {
     problem
         .in_the_way
         .retain(|_, value| !detail.ends_with(value.as_str()));
-    problem.detail += &format!(". Find the ID with `onsale ctl {noun} list`");
+    problem.detail = format!(
+        "{}. Find the ID with `onsale ctl {noun} list`",
+        problem.detail
+    )
+    .into();
     problem
 }
 

@@ -249,7 +249,7 @@ fn show(result: &SeriesResult) -> anyhow::Result<Output> {
             format!("{:?}", row.outcome).to_lowercase(),
             row.error
                 .as_ref()
-                .map_or_else(|| row.notes.join("; "), |error| error.detail.clone()),
+                .map_or_else(|| row.notes.join("; "), |error| error.detail.to_string()),
         ]);
     }
     let text = format!("series {}\n{}", result.series_id, table.trim_fmt());

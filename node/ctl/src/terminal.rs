@@ -24,7 +24,7 @@ pub(crate) fn print(text: &str, is_json: bool) -> anyhow::Result<()> {
     }
 }
 
-pub(crate) fn warn(warnings: &[String]) {
+pub(crate) fn warn(warnings: &[impl std::fmt::Display]) {
     for warning in warnings {
         eprintln!("warning: {warning}");
     }

@@ -16,7 +16,7 @@ impl Source {
     pub(crate) fn locate(&self, error: impl Into<anyhow::Error>) -> anyhow::Error {
         let cause = match error.into().downcast::<Problem>() {
             Ok(problem) => problem.detail,
-            Err(error) => format!("{error:#}"),
+            Err(error) => format!("{error:#}").into(),
         };
         let key = cause.split([' ', ':']).next().unwrap_or_default();
         match self.line(key.trim_matches('`')) {

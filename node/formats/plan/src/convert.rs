@@ -7,6 +7,7 @@ mod shapes;
 
 use onsale_domain::venue::Venue;
 use onsale_proto::channel::v1::SeatMap;
+use onsale_units::Message;
 
 use super::error::PlanError;
 use super::model::{Plan, Point};
@@ -85,7 +86,7 @@ pub(super) fn convert(
     })
 }
 
-fn invalid(path: impl Into<String>, reason: impl Into<String>) -> PlanError {
+fn invalid(path: impl Into<String>, reason: impl Into<Message>) -> PlanError {
     PlanError::Invalid {
         place: path.into(),
         what: reason.into(),

@@ -1,5 +1,7 @@
 //! Errors from importing a plan. Where possible, an error has the path of the offending field.
 
+use onsale_units::Message;
+
 use super::report::Duplicate;
 
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
@@ -23,7 +25,7 @@ pub enum PlanError {
     },
     /// The JSON has the right shape, but a value is not acceptable.
     #[error("{place}: {what}")]
-    Invalid { place: String, what: String },
+    Invalid { place: String, what: Message },
     #[error(
         "{seats} seats share {ids} ids, but each seat needs its own: {}. Import with the \
          dedupe option to give them unique ids",
@@ -39,6 +41,15 @@ pub enum PlanError {
     },
     #[error("the plan has neither seats nor standing areas")]
     Empty,
+}
+
+impl From<PlanError> for Message {
+    fn from(error: PlanError) -> Message {
+        match error {
+            PlanError::Invalid { place, what } => what.prefixed(place),
+            other => other.to_string().into(),
+        }
+    }
 }
 
 /// Keeps the message short enough for a terminal. `ctl plan check --dedupe` lists the remaining duplicates.

@@ -64,7 +64,7 @@ pub(super) fn not_text(cause: NotText) -> PlanError {
         NotText::Binary { format } => wrong_format(format),
         NotText::ZeroByte { .. } | NotText::Malformed { .. } => PlanError::Invalid {
             place: "plan".into(),
-            what: cause.to_string(),
+            what: cause.to_string().into(),
         },
     }
 }
@@ -76,7 +76,7 @@ fn wrong_format(format: &str) -> PlanError {
             "the file is {format}. A seating plan is either JSON from the seats.pretix.eu editor, or is \
              converted from a sketch in TOML or a seat list with the columns section, row and seat: \
              see docs/reference/seating-plans.md"
-        ),
+        ).into(),
     }
 }
 
@@ -84,11 +84,11 @@ fn wrong_format(format: &str) -> PlanError {
 fn with_likely_cause(mut error: PlanError, bytes: &[u8]) -> PlanError {
     let cause = match bytes.trim_ascii() {
         [] => onsale_units::message!("import.empty"),
-        [b'<', ..] => "the file is HTML, SVG or XML, but a seating plan must be JSON",
+        [b'<', ..] => "the file is HTML, SVG or XML, but a seating plan must be JSON".into(),
         _ => return error,
     };
     if let PlanError::Malformed { what, .. } = &mut error {
-        *what = cause.into();
+        *what = cause.into_text();
     }
     error
 }

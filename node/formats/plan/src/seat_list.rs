@@ -5,7 +5,7 @@ mod positions;
 
 use std::collections::HashMap;
 
-use onsale_units::message;
+use onsale_units::{Message, message};
 
 use self::cells::{CellError, ID, SEAT, X};
 use crate::auditorium::standing_area;
@@ -44,7 +44,7 @@ pub struct LineError {
     /// 0 if the error concerns the whole list.
     pub line: u32,
     pub column: &'static str,
-    pub message: String,
+    pub message: Message,
 }
 
 /// Returns the normalised plan, or an error for each line that has one.
@@ -54,7 +54,7 @@ pub fn to_plan(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
         column: COLUMNS[column].0,
         message,
     };
-    let list_error = |message: String| vec![error(0, (SEAT, message))];
+    let list_error = |message: Message| vec![error(0, (SEAT, message))];
     let (mut list, mut errors, options) = (Builder::default(), Vec::new(), Options::default());
     for line in lines {
         errors.extend(list.add(line).err().map(|it| error(line.number, it)));
@@ -76,7 +76,7 @@ pub fn to_plan(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
         return to_plan(name, &ranges);
     }
     if list.zones.is_empty() {
-        return Err(list_error(message!("plan.empty").into()));
+        return Err(list_error(message!("plan.empty")));
     }
     let mut plan = Plan {
         name: format!("{name:.100}"),
@@ -90,7 +90,7 @@ pub fn to_plan(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
         positions::generate(&mut plan);
     }
     let normalised = normalise(&plan.to_json(), &options);
-    Ok(normalised.map_err(|it| list_error(it.to_string()))?.plan)
+    Ok(normalised.map_err(|it| list_error(it.into()))?.plan)
 }
 
 /// Reads a file by its headings. Returns `None` if it is not a seat list.
@@ -121,11 +121,11 @@ pub(crate) fn read(file: &[u8]) -> Option<Result<Plan, PlanError>> {
         .take(ERRORS_SHOWN)
         .map(|(line, message)| match line {
             0 => message.clone(),
-            _ => format!("line {line}: {message}"),
+            _ => message.clone().prefixed(format_args!("line {line}")),
         });
-    let rest =
-        (errors.len() > ERRORS_SHOWN).then(|| format!("and {} more", errors.len() - ERRORS_SHOWN));
-    let what = Vec::from_iter(shown.chain(rest)).join("; ");
+    let rest = (errors.len() > ERRORS_SHOWN)
+        .then(|| format!("and {} more", errors.len() - ERRORS_SHOWN).into());
+    let what = Message::join(shown.chain(rest), "; ");
     Some(Err(PlanError::Invalid {
         place: "seat list".into(),
         what,
@@ -164,7 +164,7 @@ impl Builder {
         let zone = &mut self.zones[section];
         // A section is either one standing area or rows of seats.
         if !zone.areas.is_empty() || entry.places.is_some() && !zone.rows.is_empty() {
-            return Err((cells::SECTION, message!("plan.standing").into()));
+            return Err((cells::SECTION, message!("plan.standing")));
         }
         let band = self.bands.declare(if entry.category.is_empty() {
             &zone.name
@@ -177,7 +177,7 @@ impl Builder {
         }
         // Either all seats have coordinates or none do. The first seat decides.
         if *self.has_positions.get_or_insert(entry.position.is_some()) != entry.position.is_some() {
-            return Err((X, message!("plan.positions").into()));
+            return Err((X, message!("plan.positions")));
         }
         let row_key = (section, entry.row.to_lowercase());
         let row = *self.rows.entry(row_key).or_insert(zone.rows.len());

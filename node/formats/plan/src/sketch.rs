@@ -96,7 +96,7 @@ pub fn to_plan_json(file: Vec<u8>) -> Result<Vec<u8>, PlanError> {
     plan.map(|plan| plan.to_json())
         .map_err(|what| PlanError::Invalid {
             place: "sketch".into(),
-            what,
+            what: what.into(),
         })
 }
 

@@ -194,7 +194,8 @@ fn find_by_name(plan: &Plan, name: &str) -> Result<Stage, PlanError> {
         what: format!(
             "nothing in the plan is called {name:?}; it has {}{more}",
             labels.join(", ")
-        ),
+        )
+        .into(),
     })
 }
 

@@ -4,7 +4,7 @@ mod released;
 
 use onsale_domain::price::{AMOUNT_MAX, WHOLE_PPM};
 use onsale_units::currency::signs;
-use onsale_units::message;
+use onsale_units::{Message, message};
 
 use super::Currency;
 
@@ -14,12 +14,12 @@ const AMBIGUOUS: &str = "could mean thousands or decimals: write it without a th
      stop before any decimals";
 
 /// Returns `65`, `65,50 €`, `EUR 1.234,50` or `Fr. 12.–` in minor units.
-pub fn amount(text: &str, currency: &Currency) -> Result<i64, String> {
+pub fn amount(text: &str, currency: &Currency) -> Result<i64, Message> {
     minor_units(&normalised(text), currency).map_err(|reason| message!("terms.value", text, reason))
 }
 
 /// Works like [`amount`], but also reads `-5`, `€ −5` and the accountant's `(5)` as negative.
-pub fn signed_amount(text: &str, currency: &Currency) -> Result<i64, String> {
+pub fn signed_amount(text: &str, currency: &Currency) -> Result<i64, Message> {
     let plain = normalised(text);
     let bracketed = plain
         .strip_prefix('(')
@@ -58,7 +58,7 @@ pub fn percent(text: &str) -> Result<u32, String> {
 
 /// Parses an amount in a stored price list. It falls back to the older, lenient rules, so that the list keeps its
 /// meaning.
-pub(crate) fn stored_amount(text: &str, currency: &Currency) -> Result<i64, String> {
+pub(crate) fn stored_amount(text: &str, currency: &Currency) -> Result<i64, Message> {
     let released =
         || released::scaled(text, currency.exponent).filter(|amount| *amount <= AMOUNT_MAX);
     amount(text, currency).or_else(|reason| released().ok_or(reason))
@@ -95,13 +95,13 @@ fn normalised(text: &str) -> String {
     plain.collect()
 }
 
-fn minor_units(text: &str, currency: &Currency) -> Result<i64, String> {
+fn minor_units(text: &str, currency: &Currency) -> Result<i64, Message> {
     let (code, exponent) = (currency.code.as_str(), currency.exponent as usize);
     let is_digit = |c: char| c.is_ascii_digit();
     let (mut first, last) = text
         .find(is_digit)
         .zip(text.rfind(is_digit))
-        .ok_or(message!("terms.amount"))?;
+        .ok_or_else(|| message!("terms.amount"))?;
     // The full stop belongs to the number in `$.50`, but to the currency sign in `Rs.50`.
     if text[..first].ends_with(['.', ','])
         && (text[..first].ends_with(" .") || !signs::matches_currency(code, &text[..first]))
@@ -127,24 +127,23 @@ fn minor_units(text: &str, currency: &Currency) -> Result<i64, String> {
     }
 }
 
-fn check_unit(unit: &str, code: &str) -> Result<(), String> {
+fn check_unit(unit: &str, code: &str) -> Result<(), Message> {
     // The code may stand beside a sign, as in `USD $5`.
     let sign = unit.trim_start_matches(code).trim_end_matches(code);
     if sign.is_empty() || signs::matches_currency(code, unit) || signs::matches_currency(code, sign)
     {
         Ok(())
     } else if unit.contains('%') {
-        Err(format!(
-            "is a percentage, but an amount in {code} is expected"
-        ))
+        Err(format!("is a percentage, but an amount in {code} is expected").into())
     } else if unit.contains(['-', '(']) {
         Err("is not a valid amount: it must not be negative".into())
     } else if unit.trim_matches(SEPARATORS).is_empty() {
-        Err(message!("terms.amount").into())
+        Err(message!("terms.amount"))
     } else {
-        Err(format!(
-            "is not a valid amount in {code}: {unit:?} is not a sign of that currency"
-        ))
+        Err(
+            format!("is not a valid amount in {code}: {unit:?} is not a sign of that currency")
+                .into(),
+        )
     }
 }
 
@@ -154,7 +153,7 @@ fn split<'a>(
     decimals: usize,
     code: &str,
     has_unit: bool,
-) -> Result<(&'a str, &'a str), &'static str> {
+) -> Result<(&'a str, &'a str), Message> {
     if number.contains(|c: char| !c.is_ascii_digit() && !SEPARATORS.contains(&c)) {
         return Err(message!("terms.amount"));
     }
@@ -173,12 +172,12 @@ fn split<'a>(
         }
         // Of the currencies with three decimals, only the Tunisian dinar is usually written with a decimal comma.
         (true, true) if decimals == 3 && (mark == '.' || code == "TND") => Ok((whole, fraction)),
-        (true, true) => Err(AMBIGUOUS),
-        (false, true) if fraction.len() > decimals => Err("has too many decimal places"),
+        (true, true) => Err(AMBIGUOUS.into()),
+        (false, true) if fraction.len() > decimals => Err("has too many decimal places".into()),
         (false, true) => Ok((whole, fraction)),
-        (false, false) if may_be_decimal => Err("is not a valid amount: write it without decimals"),
+        (false, false) if may_be_decimal => Err("is not a valid amount: write it without decimals".into()),
         (false, false) => Err(
-            "is not a valid amount: a separator is misplaced. Write it without thousands separators",
+            "is not a valid amount: a separator is misplaced. Write it without thousands separators".into(),
         ),
     }
 }

@@ -65,7 +65,8 @@ impl PriceList {
             let Some(row) = row else { continue };
             for value in amounts(row) {
                 let Some(old) = scalar(value) else { continue };
-                let old = amount::stored_amount(&old, &currency).map_err(ChangeError)?;
+                let old = amount::stored_amount(&old, &currency)
+                    .map_err(|it| ChangeError(it.into_text()))?;
                 let new = rescale(old, from, to, currency.step);
                 edits.push((value.span(), format!("\"{}\"", currency.format_amount(new))));
             }

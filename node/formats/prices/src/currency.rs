@@ -1,5 +1,6 @@
 //! Looks up currencies by code, and formats amounts.
 
+use onsale_units::Message;
 use serde::Serialize;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -36,7 +37,7 @@ impl Currency {
     }
 
     /// Returns a message if an amount is not a multiple of the step.
-    pub(crate) fn step_error(&self, amount: i64) -> Option<String> {
+    pub(crate) fn step_error(&self, amount: i64) -> Option<Message> {
         (amount % self.step != 0).then(|| {
             onsale_units::message!(
                 "terms.step",

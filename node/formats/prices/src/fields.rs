@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 use onsale_domain::price::ID_MAX;
-use onsale_units::message;
+use onsale_units::{Message, message};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};
 
@@ -35,8 +35,8 @@ pub struct Reader<'t> {
     text: &'t str,
     parse_time: TimeParser,
     /// Messages with their byte offsets.
-    errors: Vec<(usize, String)>,
-    warnings: Vec<(usize, String)>,
+    errors: Vec<(usize, Message)>,
+    warnings: Vec<(usize, Message)>,
     /// Whether a sale already uses this file. Its amounts and names then need only meet the older, lenient rules.
     is_stored: bool,
     /// Whether warnings count as errors.
@@ -76,7 +76,7 @@ impl<'t> Reader<'t> {
     }
 
     /// Records a likely mistake. An earlier release accepted it, so it must not break a script that uploads the file.
-    pub fn warn(&mut self, span: Range<usize>, message: impl Into<String>) {
+    pub fn warn(&mut self, span: Range<usize>, message: impl Into<Message>) {
         if self.is_strict {
             self.error(span, message);
         } else if self.warnings.len() < WARNINGS_MAX {
@@ -85,11 +85,11 @@ impl<'t> Reader<'t> {
     }
 
     /// Returns the warnings in the order of the file, each with its line.
-    pub fn warnings(&self) -> Vec<String> {
+    pub fn warnings(&self) -> Vec<Message> {
         let mut warnings = self.warnings.clone();
         warnings.sort();
         let located = self.locate(warnings).into_iter();
-        let lines = located.map(|it| format!("line {}: {}", it.line, it.what));
+        let lines = located.map(|it| it.what.prefixed(format_args!("line {}", it.line)));
         lines.collect()
     }
 
@@ -105,16 +105,16 @@ impl<'t> Reader<'t> {
             return true;
         };
         if !self.is_strict {
-            reason = format!("{reason}. {effect}");
+            reason = format!("{reason}. {effect}").into();
         }
         self.warn(value.span(), reason);
         false
     }
 
-    pub fn error(&mut self, span: Range<usize>, message: impl Into<String>) {
+    pub fn error(&mut self, span: Range<usize>, message: impl Into<Message>) {
         let mut message = message.into();
         if self.errors.len() >= LONG_ERRORS_MAX && message.len() > 100 {
-            message = format!("{message:.80}…");
+            message = format!("{message:.80}…").into();
         }
         self.errors.push((span.start, message));
     }
@@ -126,7 +126,7 @@ impl<'t> Reader<'t> {
     /// Appends advice to the latest error, if any was recorded since `error_count` returned `before`.
     pub(crate) fn append_advice(&mut self, before: usize, advice: &str) {
         if let Some((_, message)) = self.errors[before..].last_mut() {
-            *message = format!("{message}. {advice}");
+            *message = format!("{message}. {advice}").into();
         }
     }
 
@@ -139,9 +139,9 @@ impl<'t> Reader<'t> {
     }
 
     /// Converts byte offsets, which must be sorted, to lines and columns in a single pass over the file.
-    pub fn locate(&self, texts: Vec<(usize, String)>) -> Vec<Diagnostic> {
+    pub fn locate(&self, texts: Vec<(usize, Message)>) -> Vec<Diagnostic> {
         let (mut previous, mut line, mut column) = (0, 1, 1);
-        let locate = |(offset, what): (usize, String)| {
+        let locate = |(offset, what): (usize, Message)| {
             let between = self.text.get(previous..offset).unwrap_or_default();
             previous = offset;
             line += between.matches('\n').count();
@@ -170,7 +170,7 @@ impl<'t> Reader<'t> {
     }
 
     /// Records the error, if any, at the position of `value`.
-    fn check<T>(&mut self, value: &Value<'_>, result: Result<T, String>) -> Option<T> {
+    fn check<T>(&mut self, value: &Value<'_>, result: Result<T, impl Into<Message>>) -> Option<T> {
         result
             .map_err(|reason| self.error(value.span(), reason))
             .ok()
@@ -230,7 +230,7 @@ impl<'t> Reader<'t> {
 
     pub fn flag(&mut self, value: &Value<'_>) -> Option<bool> {
         let result = value.get_ref().as_bool();
-        self.check(value, result.ok_or_else(|| "must be true or false".into()))
+        self.check(value, result.ok_or("must be true or false"))
     }
 
     /// Reads a timestamp as Unix milliseconds. It needs a UTC offset, because a local time would be ambiguous.

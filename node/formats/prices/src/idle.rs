@@ -5,8 +5,8 @@
 //! discount may take a ticket.
 
 use onsale_domain::price::{Audience, Kind, Limits, List, Rule};
-use onsale_units::message;
 use onsale_units::slot::SlotStart;
+use onsale_units::{Message, message};
 
 use super::list::{Event, PriceList};
 
@@ -18,7 +18,7 @@ impl PriceList {
         &self,
         event: Option<&Event<'_>>,
         slots: &[Option<SlotStart>],
-    ) -> Vec<String> {
+    ) -> Vec<Message> {
         let resolved = event.map(|event| self.for_event(event, slots).0);
         let list = resolved.as_ref().unwrap_or(&self.list);
         let mut warnings = self.warnings.clone();
@@ -39,7 +39,7 @@ impl PriceList {
                 .map(|limits| (&limits.id, &limits.audience)),
         );
         warnings.extend(all.filter(|(_, audience)| has_joined_codes(audience)).map(|(id, _)| {
-            format!("{id:?} has a single promo code with spaces in it. For several codes, write a list, like [\"X\", \"Y\"]")
+            format!("{id:?} has a single promo code with spaces in it. For several codes, write a list, like [\"X\", \"Y\"]").into()
         }));
         warnings
     }
@@ -50,26 +50,22 @@ fn has_joined_codes(audience: &Audience) -> bool {
 }
 
 /// Returns the reason, if nothing in the event starts within the rule's `slot`.
-fn missed_slot(
-    rule: &Rule,
-    event: &Event<'_>,
-    slots: &[Option<SlotStart>],
-) -> Option<&'static str> {
+fn missed_slot(rule: &Rule, event: &Event<'_>, slots: &[Option<SlotStart>]) -> Option<Message> {
     // A rule that misses its slot may still discount add-ons, which follow the time slot of their main ticket.
     if !rule.misses_slot || rule.add_on_slots.is_some() {
         None
     } else if slots.iter().any(Option::is_some) {
-        Some("none of its time slots starts in the days and hours of `slot`")
+        Some("none of its time slots starts in the days and hours of `slot`".into())
     } else {
         event
             .starts_at_ms
-            .map(|_| "the event does not start in the days and hours of `slot`")
+            .map(|_| "the event does not start in the days and hours of `slot`".into())
     }
 }
 
 /// Returns the reason, if the rule cannot lower any list price, or its budget cannot pay for even the smallest
 /// discount.
-fn no_discount(list: &List, rule: &Rule, limits: &Limits) -> Option<&'static str> {
+fn no_discount(list: &List, rule: &Rule, limits: &Limits) -> Option<Message> {
     let prices_of_type = |kind: u16| {
         let rows = list.prices.iter();
         rows.filter_map(move |row| row[usize::from(kind)])
@@ -82,7 +78,7 @@ fn no_discount(list: &List, rule: &Rule, limits: &Limits) -> Option<&'static str
     }
     let above_floor = eligible_prices.filter(|price| *price > floor);
     if above_floor.clone().next().is_none() {
-        return Some("all its tickets are free or cost no more than `floor`");
+        return Some("all its tickets are free or cost no more than `floor`".into());
     }
     // Returns the smallest non-zero discount on any list price.
     let min_discount_by = |off: &dyn Fn(i64) -> i64| {
@@ -129,5 +125,5 @@ fn no_discount(list: &List, rule: &Rule, limits: &Limits) -> Option<&'static str
         .is_some_and(|budget| (1..min_discount).contains(&budget));
     // With `gives_rest`, a small budget still yields a partial discount.
     (is_budget_too_small && !rule.gives_rest)
-        .then_some("its `budget` is less than a single discount")
+        .then(|| "its `budget` is less than a single discount".into())
 }

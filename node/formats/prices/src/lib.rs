@@ -23,6 +23,8 @@ mod rule;
 mod section;
 mod slot;
 
+use onsale_units::Message;
+
 pub use amount::{amount, percent, signed_amount};
 pub use change::{Change, ChangeError};
 pub use currency::Currency;
@@ -47,28 +49,29 @@ pub type TimeParser = fn(&str) -> Option<i64>;
 pub struct Diagnostic {
     pub line: usize,
     pub column: usize,
-    pub what: String,
+    pub what: Message,
 }
 
 /// All errors in a file, in file order.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("{}", format_errors(.0))]
+#[error("{}", self.join("\n"))]
 pub struct ParseErrors(pub Vec<Diagnostic>);
 
 /// The most errors that are displayed at once.
 const SHOWN_MAX: usize = 50;
 
-fn format_errors(errors: &[Diagnostic]) -> String {
-    let lines = errors.iter().take(SHOWN_MAX).map(|error| {
-        let Diagnostic { line, column, what } = error;
-        format!("line {line}, column {column}: {what}")
-    });
-    let mut lines: Vec<String> = lines.collect();
-    match errors.len().saturating_sub(SHOWN_MAX) {
-        0 => {}
-        more => lines.push(format!("and {more} more")),
+impl ParseErrors {
+    /// Returns the first errors, each with its position. `separator` replaces every line break.
+    pub fn join(&self, separator: &str) -> Message {
+        let shown = self.0.iter().take(SHOWN_MAX).map(|error| {
+            let Diagnostic { line, column, what } = error.clone();
+            what.prefixed(format_args!("line {line}, column {column}"))
+        });
+        let more = self.0.len().saturating_sub(SHOWN_MAX);
+        let rest = (more > 0).then(|| format!("and {more} more").into());
+        let lines = Message::join(shown.chain(rest), "\n");
+        Message::quoting(lines.replace('\n', separator), lines.ids())
     }
-    lines.join("\n")
 }
 
 impl PriceList {

@@ -3,8 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use onsale_units::message;
 use onsale_units::text::keys;
+use onsale_units::{Message, message};
 use toml::de::DeTable;
 
 use crate::TimeParser;
@@ -23,7 +23,7 @@ pub struct Times {
 }
 
 /// Returns the first warnings about a file, each with its line. Warnings never quote a promo code.
-pub fn warnings(source: &str, times: Times, parse_time: TimeParser) -> Vec<String> {
+pub fn warnings(source: &str, times: Times, parse_time: TimeParser) -> Vec<Message> {
     let Ok(table) = DeTable::parse(source) else {
         return Vec::new();
     };
@@ -55,9 +55,10 @@ pub fn warnings(source: &str, times: Times, parse_time: TimeParser) -> Vec<Strin
             {
                 if until_ms <= times.now_ms {
                     let message = match table {
-                        "rule" => message!("terms.passed.rule").to_owned(),
-                        "type" => message!("terms.passed.type").to_owned(),
-                        _ => format!("`{until}` has passed, so the {noun} can no longer be used"),
+                        "rule" => message!("terms.passed.rule"),
+                        "type" => message!("terms.passed.type"),
+                        _ => format!("`{until}` has passed, so the {noun} can no longer be used")
+                            .into(),
                     };
                     reader.error(value.span(), message);
                 } else if table == "entry" && Some(until_ms + DAY_MS) < times.starts_ms {
@@ -77,7 +78,7 @@ pub fn warnings(source: &str, times: Times, parse_time: TimeParser) -> Vec<Strin
     }
     let warnings = reader.into_errors().into_iter().take(WARNINGS_MAX);
     warnings
-        .map(|it| format!("line {}: {}", it.line, it.what))
+        .map(|it| it.what.prefixed(format_args!("line {}", it.line)))
         .collect()
 }
 

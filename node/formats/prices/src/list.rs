@@ -2,6 +2,7 @@
 
 use jiff::civil::DateTime;
 use onsale_domain::price::{AddOnSlots, List};
+use onsale_units::Message;
 use onsale_units::slot::SlotStart;
 use onsale_units::text::{self, Names};
 
@@ -22,7 +23,7 @@ pub struct PriceList {
     /// Each rule's slot: the weekdays and hours in which a performance must start for the rule to apply.
     pub(super) slots: Vec<Option<Slot>>,
     /// Likely mistakes in the file, each with its line.
-    pub(super) warnings: Vec<String>,
+    pub(super) warnings: Vec<Message>,
 }
 
 /// The properties of an event that are needed to resolve a price list.

@@ -14,6 +14,7 @@ mod reschedule;
 use onsale_domain::ids::PartnerId;
 use onsale_domain::options::EventOptions;
 use onsale_domain::policy::{AnomalyThresholds, PARTNERS_MAX, Policy, ROWS_MAX, TransferPolicy};
+use onsale_units::Message;
 use onsale_units::slot::SlotStart;
 use toml::de::DeTable;
 
@@ -59,7 +60,7 @@ pub fn read(
     cx: &PolicyContext,
     starts: &[Option<SlotStart>],
     parse_time: TimeParser,
-) -> Result<(Policy, EventOptions, Vec<String>), ParseErrors> {
+) -> Result<(Policy, EventOptions, Vec<Message>), ParseErrors> {
     read_with(text, cx, starts, |text| Reader::new(text, parse_time))
 }
 
@@ -69,7 +70,7 @@ pub fn read_strictly(
     cx: &PolicyContext,
     starts: &[Option<SlotStart>],
     parse_time: TimeParser,
-) -> Result<(Policy, EventOptions, Vec<String>), ParseErrors> {
+) -> Result<(Policy, EventOptions, Vec<Message>), ParseErrors> {
     read_with(text, cx, starts, |text| Reader::strict(text, parse_time))
 }
 
@@ -78,7 +79,7 @@ fn read_with<'t>(
     cx: &'t PolicyContext,
     starts: &'t [Option<SlotStart>],
     reader: impl FnOnce(&'t str) -> Reader<'t>,
-) -> Result<(Policy, EventOptions, Vec<String>), ParseErrors> {
+) -> Result<(Policy, EventOptions, Vec<Message>), ParseErrors> {
     let partners = cx.partners.iter();
     let partners = partners.flat_map(|(id, name)| [id.0.to_string(), name.clone()]);
     let mut parser = Parser {
@@ -127,7 +128,7 @@ pub fn warning(text: &str) -> Option<&'static str> {
 }
 
 impl Parser<'_> {
-    fn error(&mut self, span: std::ops::Range<usize>, message: impl Into<String>) {
+    fn error(&mut self, span: std::ops::Range<usize>, message: impl Into<Message>) {
         self.reader.error(span, message);
     }
 

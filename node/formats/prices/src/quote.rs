@@ -2,16 +2,14 @@
 //!
 //! In the domain's types, `kind` is a ticket type.
 
-use std::borrow::Cow;
-
 use onsale_domain::ids::ChannelId;
 use onsale_domain::price::{
     Basket, List, Price, PriceLocation, PricingError, PurchaseOptions, RuleStock, Scratch,
     ShortString, Skip, Step, TICKETS_MAX, TicketChoice,
 };
 use onsale_domain::sale::Sale;
-use onsale_units::message;
 use onsale_units::text::{Names, fold};
+use onsale_units::{Message, message};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -75,13 +73,13 @@ pub struct Quoted {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct Skipped {
     pub rule: String,
-    pub why: Cow<'static, str>,
+    pub why: Message,
 }
 
 /// The reason why an order cannot be priced.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
-pub struct QuoteError(pub String);
+pub struct QuoteError(pub Message);
 
 /// An order whose names are resolved, so that a sale can price it quickly.
 pub struct Preview {
@@ -114,9 +112,9 @@ impl PriceList {
         event: Option<&Event<'_>>,
     ) -> Result<Preview, QuoteError> {
         if !(1..=TICKETS_MAX).contains(&request.tickets.len()) {
-            return Err(QuoteError(format!(
-                "an order must have 1 to {TICKETS_MAX} tickets"
-            )));
+            return Err(QuoteError(
+                format!("an order must have 1 to {TICKETS_MAX} tickets").into(),
+            ));
         }
         let options = purchase_options(request, &self.list)?;
         let plan_sections = event.map(|event| Names::new(event.sections));
@@ -132,16 +130,14 @@ impl PriceList {
         let locate = |(at, ticket): (usize, &TicketRequest<'_>)| {
             let category = categories.find(ticket.category).ok_or_else(|| {
                 let (name, expected) = (ticket.category, event.categories.join(", "));
-                QuoteError(format!(
-                    "unknown category {name:?}, expected one of: {expected}"
-                ))
+                QuoteError(format!("unknown category {name:?}, expected one of: {expected}").into())
             })?;
             let section = match (&plan_sections, ticket.section) {
                 // Without a plan, `sections_of` has listed one section for each ticket, in order.
                 (None, _) => Some(at),
                 (Some(_), None) => None,
                 (Some(plan), Some(name)) => Some(*plan.all(name).first().ok_or_else(|| {
-                    QuoteError(format!("the event's seating plan has no section {name:?}"))
+                    QuoteError(format!("the event's seating plan has no section {name:?}").into())
                 })?),
             };
             Ok(PriceLocation {
@@ -216,7 +212,7 @@ impl Preview {
             if let Step::Skipped { rule, why: reason } = step {
                 skipped.push(Skipped {
                     rule: rule_id(list, rule),
-                    why: skip_message(reason).into(),
+                    why: skip_message(reason),
                 });
             }
         };
@@ -261,7 +257,7 @@ impl Preview {
         let id = |kind: u16| &self.list.types[usize::from(kind)].id;
         QuoteError(match reason {
             PricingError::UnknownType { at } => {
-                unknown_type(&self.type_names[usize::from(at)], &self.list.types)
+                unknown_type(&self.type_names[usize::from(at)], &self.list.types).into()
             }
             PricingError::UnknownCode { at } => message!("terms.code", self.codes[usize::from(at)]),
             PricingError::CodeUsedUp { at } => message!("terms.used", self.codes[usize::from(at)]),
@@ -274,7 +270,7 @@ impl Preview {
             PricingError::TooMany { kind, most } => message!("terms.most", most, id(kind)),
             // A preview cannot cause this, because it gives every ticket a type.
             PricingError::Uneven { named, tickets } => {
-                format!("{named} ticket types were given for {tickets} tickets")
+                format!("{named} ticket types were given for {tickets} tickets").into()
             }
         })
     }
@@ -298,9 +294,10 @@ fn purchase_options(
     let canonical = |text: &str, (index, spellings): &(Names, Vec<&String>)| {
         let text = index.find(text).map_or(text, |at| spellings[at].as_str());
         let too_long = || {
-            QuoteError(format!(
-                "{text:?} is too long for a ticket type, member class or promo code"
-            ))
+            QuoteError(
+                format!("{text:?} is too long for a ticket type, member class or promo code")
+                    .into(),
+            )
         };
         ShortString::new(&lowercase_non_ascii(text)).ok_or_else(too_long)
     };
@@ -330,7 +327,7 @@ fn rule_id(list: &List, rule: u8) -> String {
 }
 
 /// Returns the message that explains why a rule did not apply.
-pub fn skip_message(reason: Skip) -> &'static str {
+pub fn skip_message(reason: Skip) -> Message {
     match reason {
         Skip::NotOpen => message!("terms.skip.open"),
         Skip::Time => message!("terms.skip.time"),
@@ -339,7 +336,7 @@ pub fn skip_message(reason: Skip) -> &'static str {
         Skip::MinCount => message!("terms.skip.count"),
         Skip::MinTotal => message!("terms.skip.total"),
         Skip::Budget => message!("terms.skip.budget"),
-        Skip::UsesPerBuyer => "the buyer has reached its usage limit, or is not identified",
+        Skip::UsesPerBuyer => "the buyer has reached its usage limit, or is not identified".into(),
         Skip::Incomplete => message!("terms.skip.types"),
         Skip::BestOf => message!("terms.skip.best"),
         Skip::Floor => message!("terms.skip.floor"),

@@ -24,7 +24,7 @@ pub fn read(text: &str, mut reader: Reader<'_>) -> Result<PriceList, ParseErrors
         return Err(ParseErrors(vec![Diagnostic {
             line: 1,
             column: 1,
-            what: message,
+            what: message.into(),
         }]));
     }
     let (table, errors) = DeTable::parse_recoverable(text);

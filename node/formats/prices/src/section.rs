@@ -2,6 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use onsale_units::Message;
+
 use super::fields::{Reader, Value};
 
 /// A section name, and the position of its first use in the file.
@@ -18,7 +20,7 @@ pub struct Sections {
     /// Indices into `names`, by lowercase name.
     indices: BTreeMap<String, u16>,
     /// Each name with its byte offset in the file.
-    names: Vec<(usize, String)>,
+    names: Vec<(usize, Message)>,
 }
 
 impl Sections {
@@ -38,7 +40,7 @@ impl Sections {
                 (Some(index), _) => *index,
                 (None, Ok(next)) => {
                     self.indices.insert(name.to_lowercase(), next);
-                    self.names.push((value.span().start, name));
+                    self.names.push((value.span().start, name.into()));
                     next
                 }
                 (None, Err(_)) => {
@@ -57,7 +59,7 @@ impl Sections {
     /// Returns all sections in index order.
     pub fn finish(self, reader: &Reader<'_>) -> Vec<Section> {
         let sections = reader.locate(self.names).into_iter().map(|it| Section {
-            name: it.what,
+            name: it.what.into_text(),
             line: it.line,
             column: it.column,
         });

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use onsale_units::message;
 use onsale_units::text::{fold, simplify};
+use onsale_units::{Message, message};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -34,7 +34,7 @@ pub struct Mapping {
 }
 
 impl Mapping {
-    pub fn from_json(text: &str) -> Result<Mapping, String> {
+    pub fn from_json(text: &str) -> Result<Mapping, Message> {
         let invalid = |cause: String| message!("mapping.invalid", cause);
         if text.len() > BYTES_MAX {
             return Err(invalid(format!("it has more than {BYTES_MAX} bytes")));
@@ -127,7 +127,7 @@ impl Mapping {
     }
 
     /// Checks that it names only these fields, and columns up to `width`.
-    pub fn check(&self, fields: &[&str], width: u32) -> Result<(), String> {
+    pub fn check(&self, fields: &[&str], width: u32) -> Result<(), Message> {
         let mut columns = self.columns.keys().chain(self.values.keys());
         if let Some(column) = columns.find(|it| !(1..=width).contains(it)) {
             return Err(message!("mapping.column", column, width));

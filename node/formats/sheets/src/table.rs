@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::ops::Range;
 
-use onsale_units::message;
 use onsale_units::text::fold;
+use onsale_units::{Message, message};
 
 use crate::encoding::Encoding;
 use crate::totals::Totals;
@@ -91,7 +91,7 @@ impl Table {
             io::Error::other(if sheet_names.is_empty() {
                 message!("import.empty")
             } else {
-                "the file has no sheet with that name"
+                "the file has no sheet with that name".into()
             })
         })?;
         let header = match options.header_row {
@@ -200,12 +200,12 @@ impl<'a> Row<'a> {
 
     /// Returns an error message if the row has too many fields, an unexpected date, or a formula without a result.
     /// `dates` names the fields that are dates or times.
-    pub fn error(&self, dates: &[&str]) -> Option<String> {
+    pub fn error(&self, dates: &[&str]) -> Option<Message> {
         let (header, typical) = (self.table.header_width, self.table.typical_width);
         let last = self.cells.last()?;
         // Extra fields suggest an unquoted delimiter. Trailing blank ones are harmless if the typical row has them too.
         if header > 0 && (last.column > header || last.row_width > header.max(typical)) {
-            return Some(message!("import.wide").into());
+            return Some(message!("import.wide"));
         }
         let mut amounts = ADDITIVE_FIELDS.iter().filter_map(|field| self.cell(field));
         if let Some(Cell { text, .. }) =

@@ -10,6 +10,7 @@ fn rows(file: impl AsRef<[u8]>) -> Vec<String> {
     let table = Table::read(file.as_ref(), &FIELDS, &Options::default()).unwrap();
     let rows = table.rows().map(|row| {
         row.error(&[])
+            .map(onsale_units::Message::into_text)
             .unwrap_or_else(|| Vec::from_iter(row.cells.iter().map(|it| &*it.text)).join("|"))
     });
     rows.collect()
@@ -266,7 +267,7 @@ fn mapping_names_only_a_known_encoding_and_stores_none_by_default() {
     );
     for error in [
         Mapping::from_rules(&["encoding=utf-16"]),
-        Mapping::from_json(r#"{"encoding": "ansi"}"#),
+        Mapping::from_json(r#"{"encoding": "ansi"}"#).map_err(|it| it.into_text()),
     ] {
         assert!(error.unwrap_err().contains("not a supported encoding"));
     }

@@ -38,7 +38,7 @@ use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
 
 use derived::Derived;
-use onsale_units::message;
+use onsale_units::{Message, message};
 use rotating::Rotating;
 
 /// The secret from which all of an event's ticket codes are derived.
@@ -61,19 +61,27 @@ pub struct VerifiedCode {
 
 /// The reason why a code is not valid for an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
+#[error("{}", Message::from(*self))]
 pub enum CodeError {
-    #[error("{}", message!("gate.unknown"))]
     Unreadable,
-    #[error("{}", message!("gate.forged"))]
     Forged,
-    #[error("{}", message!("gate.other"))]
     AnotherEvent,
-    #[error("{}", message!("gate.expired"))]
     Stale,
-    #[error("{}", message!("gate.number"))]
     NoNumber,
-    #[error("{}", message!("gate.typo"))]
     WrongNumber,
+}
+
+impl From<CodeError> for Message {
+    fn from(error: CodeError) -> Message {
+        match error {
+            CodeError::Unreadable => message!("gate.unknown"),
+            CodeError::Forged => message!("gate.forged"),
+            CodeError::AnotherEvent => message!("gate.other"),
+            CodeError::Stale => message!("gate.expired"),
+            CodeError::NoNumber => message!("gate.number"),
+            CodeError::WrongNumber => message!("gate.typo"),
+        }
+    }
 }
 
 impl EventKey {

@@ -73,7 +73,7 @@ impl TicketId {
     pub fn bare_number_refusal(text: &str, generation: u16) -> Option<Verdict> {
         let (_, letters) = split(text)?;
         (letters.is_empty() && generation > 0).then(|| Verdict {
-            advice: onsale_units::message!("gate.renumbered").into(),
+            advice: onsale_units::message!("gate.renumbered"),
             ..Verdict::reissued()
         })
     }

@@ -3,6 +3,7 @@
 use std::io::Cursor;
 
 use imagesize::ImageType;
+use onsale_units::Message;
 
 const SIDE_MAX: usize = 8192;
 
@@ -26,6 +27,16 @@ pub enum PictureError {
     UnsupportedLogoType,
     #[error("a logo must not exceed 256 KiB, because every email contains it. Scale it down")]
     LogoTooLarge,
+}
+
+impl From<PictureError> for Message {
+    fn from(error: PictureError) -> Message {
+        match error {
+            PictureError::UnsupportedType => onsale_units::message!("picture.format"),
+            PictureError::Damaged => onsale_units::message!("picture.damaged"),
+            other => other.to_string().into(),
+        }
+    }
 }
 
 impl Picture {

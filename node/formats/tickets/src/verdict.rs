@@ -6,7 +6,7 @@
 //! The door page repeats it in `node/interfaces/http/console/door/judge.js`, and a browser test compares the two.
 
 use onsale_domain::check_in::{CheckInPolicy, EntryViolation, Reason, Scan, TicketClass};
-use onsale_units::message;
+use onsale_units::{Message, message};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -22,7 +22,7 @@ pub struct Verdict {
     /// The reason for a refusal, using pretix's reason codes.
     pub reason: String,
     /// An explanation of the refusal, or the closest entry rule that would admit the ticket.
-    pub advice: String,
+    pub advice: Message,
     pub ticket: String,
     pub ticket_type: String,
     pub place: String,
@@ -108,7 +108,7 @@ impl Verdict {
         Verdict::refusal(Reason::Revoked, message!("gate.reissued"))
     }
 
-    pub fn refusal(reason: Reason, advice: impl Into<String>) -> Verdict {
+    pub fn refusal(reason: Reason, advice: impl Into<Message>) -> Verdict {
         Verdict {
             reason: reason.name().into(),
             advice: advice.into(),
@@ -123,9 +123,9 @@ impl Verdict {
     /// Turns a verdict into a refusal because of the ID document, and keeps the ticket's details.
     pub fn refuse_document(self, error: DocumentError) -> Verdict {
         let (reason, advice) = match error {
-            DocumentError::Needed => (DOCUMENT_NEEDED, message!("gate.document").into()),
-            DocumentError::Unknown => ("document_unknown", message!("gate.document.none").into()),
-            DocumentError::Differs => (DOCUMENT_DIFFERS, message!("gate.document.differs").into()),
+            DocumentError::Needed => (DOCUMENT_NEEDED, message!("gate.document")),
+            DocumentError::Unknown => ("document_unknown", message!("gate.document.none")),
+            DocumentError::Differs => (DOCUMENT_DIFFERS, message!("gate.document.differs")),
             DocumentError::Locked { wait_s } => {
                 ("document_locked", message!("gate.locked", wait_s))
             }
@@ -177,7 +177,7 @@ impl Verdict {
 
 impl From<CodeError> for Verdict {
     fn from(error: CodeError) -> Verdict {
-        Verdict::refusal(Reason::Invalid, error.to_string())
+        Verdict::refusal(Reason::Invalid, error)
     }
 }
 
@@ -226,8 +226,7 @@ fn check_ticket(
     }
 }
 
-fn any_of(choices: &[impl ToString]) -> String {
-    let choices = choices.iter().map(ToString::to_string);
+fn any_of(choices: impl Iterator<Item = Message>) -> Message {
     let joined = choices.reduce(|list, next| message!("gate.or", list, next));
     joined.unwrap_or_default()
 }
@@ -237,7 +236,7 @@ fn advice(
     policy: &CheckInPolicy,
     history: &[Scan],
     now_ms: u64,
-) -> String {
+) -> Message {
     let duration = |other_ms: u64| match other_ms.abs_diff(now_ms).div_ceil(1_000) {
         seconds @ ..120 => message!("duration.seconds", seconds),
         seconds @ ..7_200 => message!("duration.minutes", seconds / 60),
@@ -245,12 +244,13 @@ fn advice(
         seconds => message!("duration.days", seconds / 86_400),
     };
     let last = history.iter().rfind(|scan| scan.is_entry());
-    let entered = last.map_or_else(String::new, |last| {
+    let entered = last.map_or_else(Message::default, |last| {
         message!("gate.entered", last.gate, duration(last.at_ms))
     });
     match violation {
         EntryViolation::Door { rule } => {
-            message!("gate.door", any_of(&policy.rules[rule].doors))
+            let doors = policy.rules[rule].doors.iter();
+            message!("gate.door", any_of(doors.map(|it| it.as_str().into())))
         }
         EntryViolation::Pause { until_ms } => message!("gate.pause", entered, duration(until_ms)),
         EntryViolation::Early { from_ms } => message!("gate.early", duration(from_ms)),
@@ -266,14 +266,13 @@ fn advice(
                 message!("weekday.saturday"),
                 message!("weekday.sunday"),
             ];
-            let days: Vec<&str> = (0..7)
+            let days = (0..7)
                 .filter(|bit| weekdays >> bit & 1 == 1)
-                .map(|bit| days[bit])
-                .collect();
-            message!("gate.days", any_of(&days))
+                .map(|bit| days[bit].clone());
+            message!("gate.days", any_of(days))
         }
         EntryViolation::Used => entered,
         EntryViolation::Late { until_ms } => message!("gate.late", duration(until_ms)),
-        EntryViolation::NoRule => message!("gate.way").into(),
+        EntryViolation::NoRule => message!("gate.way"),
     }
 }

@@ -14,3 +14,5 @@ pub mod slot;
 pub mod text;
 pub mod url;
 pub mod visit;
+
+pub use self::message::Message;

@@ -8,6 +8,7 @@ use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
 use std::sync::{Mutex, PoisonError, mpsc};
 use std::time::{Duration, Instant};
 
+use onsale_units::Message;
 use rustls::pki_types::{DnsName, ServerName};
 
 use range::{Range, is_private};
@@ -55,7 +56,7 @@ pub struct Guard {
 
 impl Guard {
     /// Checks an IP address immediately. A host name is checked whenever it is resolved.
-    pub fn new(host: &str, port: u16, allowlist: &Allowlist) -> Result<Self, String> {
+    pub fn new(host: &str, port: u16, allowlist: &Allowlist) -> Result<Self, Message> {
         let name = ServerName::try_from(host.to_owned())
             .map_err(|_| onsale_units::message!("smtp.host", host))?;
         let guard = Self {
@@ -65,7 +66,7 @@ impl Guard {
             cache: Mutex::default(),
         };
         match host.parse() {
-            Ok(address) if !guard.allows(address) => Err(guard.refusal()),
+            Ok(address) if !guard.allows(address) => Err(guard.refusal().into()),
             _ => Ok(guard),
         }
     }

@@ -3,6 +3,7 @@
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
+use onsale_units::Message;
 use ureq::Agent;
 use ureq::http::Uri;
 use ureq::unversioned::resolver::{ResolvedSocketAddrs, Resolver};
@@ -16,12 +17,13 @@ pub fn guarded_agent(
     url: &str,
     allow_private: &[String],
     timeout: Duration,
-) -> Result<Agent, String> {
+) -> Result<Agent, Message> {
     let config = DestinationConfig {
         timeout_ms: timeout.as_millis() as u64,
         ..Default::default()
     };
-    http::agent(&config, AddressGuard::new(allow_private)?.guard(url)?)
+    let guard = AddressGuard::new(allow_private)?.guard(url)?;
+    Ok(http::agent(&config, guard)?)
 }
 
 /// The resolver of a client that calls several hosts, each of which must be public or listed in `allow_private`.
@@ -41,7 +43,7 @@ impl AddressGuard {
     }
 
     /// Checks a URL as far as that is possible without a lookup.
-    pub fn check(&self, url: &str) -> Result<(), String> {
+    pub fn check(&self, url: &str) -> Result<(), Message> {
         self.guard(url).map(drop)
     }
 
@@ -51,11 +53,14 @@ impl AddressGuard {
         url: &str,
         timeout: Duration,
     ) -> Result<Vec<std::net::SocketAddr>, String> {
-        let addresses = self.guard(url)?.addresses(timeout);
+        let addresses = self
+            .guard(url)
+            .map_err(Message::into_text)?
+            .addresses(timeout);
         addresses.map_err(|error| error.to_string())
     }
 
-    fn guard(&self, url: &str) -> Result<Guard, String> {
+    fn guard(&self, url: &str) -> Result<Guard, Message> {
         let url: Uri = url.parse().map_err(|_| "the URL is not valid")?;
         let is_https = url.scheme_str() == Some("https");
         let host = url.host().unwrap_or_default().trim_matches(['[', ']']);

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use onsale_units::Message;
+
 use crate::guard::{Allowlist, Guard};
 use crate::smtp::{Mailbox, Security, Server, Smtp};
 use crate::{Destination, DestinationConfig, OAuthConfig, PayloadKind, route};
@@ -26,20 +28,20 @@ impl MailServer<'_> {
         name: &str,
         allow_private: &[String],
         oauth: Option<OAuthConfig>,
-    ) -> Result<Destination, String> {
+    ) -> Result<Destination, Message> {
         let allowlist = Allowlist::parse(allow_private)?;
         let token_guard = oauth
             .as_ref()
             .map(|it| route::token_endpoint(&it.token_url, &allowlist))
             .transpose()?;
         let guard = Guard::new(self.host, self.port, &allowlist)
-            .map_err(|reason| format!("host: {reason}"))?;
+            .map_err(|reason| reason.prefixed("host"))?;
         if self.security == Security::Plain && !guard.is_allowlisted() {
-            return Err(onsale_units::message!("smtp.plain").into());
+            return Err(onsale_units::message!("smtp.plain"));
         }
         let from = Mailbox::parse(self.sender)
             .filter(|from| !from.needs_utf8())
-            .ok_or(onsale_units::message!("smtp.sender"))?;
+            .ok_or_else(|| onsale_units::message!("smtp.sender"))?;
         let config = DestinationConfig {
             name: name.into(),
             carries: PayloadKind::Email,

@@ -6,6 +6,7 @@
 use std::path::PathBuf;
 
 use onsale_payments::signature::standard::Key;
+use onsale_units::Message;
 use ureq::http::Uri;
 
 use crate::guard::{Allowlist, Guard};
@@ -34,17 +35,18 @@ impl Route {
             return directory(config, path);
         }
         let uri: Uri = config.to.parse().map_err(|_| INVALID_URL)?;
+        let guard = |port| guard(&uri, port, allowlist).map_err(Message::into_text);
         match uri.scheme_str() {
-            Some("https") => webhook(config, guard(&uri, 443, allowlist)?, uri),
-            Some("http") => webhook(config, guard(&uri, 80, allowlist)?, uri),
-            Some("smtps") => smtp(config, guard(&uri, 465, allowlist)?, &uri, allowlist),
-            Some("smtp") => smtp(config, guard(&uri, 587, allowlist)?, &uri, allowlist),
+            Some("https") => webhook(config, guard(443)?, uri),
+            Some("http") => webhook(config, guard(80)?, uri),
+            Some("smtps") => smtp(config, guard(465)?, &uri, allowlist),
+            Some("smtp") => smtp(config, guard(587)?, &uri, allowlist),
             _ => Err(INVALID_URL.into()),
         }
     }
 }
 
-fn guard(uri: &Uri, default_port: u16, allowlist: &Allowlist) -> Result<Guard, String> {
+fn guard(uri: &Uri, default_port: u16, allowlist: &Allowlist) -> Result<Guard, Message> {
     let authority = uri.authority().ok_or(INVALID_URL)?;
     if authority.as_str().contains('@') {
         return Err("to: must not contain a username or password".into());
@@ -55,7 +57,7 @@ fn guard(uri: &Uri, default_port: u16, allowlist: &Allowlist) -> Result<Guard, S
         Some(port) => port,
     };
     let host = authority.host().trim_matches(['[', ']']);
-    Guard::new(host, port, allowlist).map_err(|cause| format!("to: {cause}"))
+    Guard::new(host, port, allowlist).map_err(|cause| cause.prefixed("to"))
 }
 
 fn webhook(config: &DestinationConfig, guard: Guard, uri: Uri) -> Result<Route, String> {
@@ -109,7 +111,8 @@ fn smtp(
             );
         }
         if !oauth.token_url.is_empty() {
-            token_guard = Some(token_endpoint(&oauth.token_url, allowlist)?);
+            token_guard =
+                Some(token_endpoint(&oauth.token_url, allowlist).map_err(Message::into_text)?);
         }
     } else if config.user.is_empty() != config.secret.is_empty() {
         return Err("user: must be set together with secret or oauth".into());
@@ -133,7 +136,7 @@ fn smtp(
     })))
 }
 
-pub fn token_endpoint(url: &str, allowlist: &Allowlist) -> Result<Guard, String> {
+pub fn token_endpoint(url: &str, allowlist: &Allowlist) -> Result<Guard, Message> {
     const INVALID: &str = "oauth.token_url: must begin with https://, or with http:// for a host listed in \
          notifications.allow_private";
     let uri: Uri = url.parse().map_err(|_| INVALID)?;
@@ -142,8 +145,9 @@ pub fn token_endpoint(url: &str, allowlist: &Allowlist) -> Result<Guard, String>
         Some("http") => (80, false),
         _ => return Err(INVALID.into()),
     };
-    let guard = guard(&uri, default_port, allowlist)
-        .map_err(|reason| reason.replacen("to:", "oauth.token_url:", 1))?;
+    let guard = guard(&uri, default_port, allowlist).map_err(|reason| {
+        Message::quoting(reason.replacen("to:", "oauth.token_url:", 1), reason.ids())
+    })?;
     if is_encrypted || guard.is_allowlisted() {
         Ok(guard)
     } else {

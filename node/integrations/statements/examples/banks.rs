@@ -30,7 +30,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .unreadable
         .iter()
         .map(|it| format!("line {}: {}", it.line, it.cause));
-    let errors = Vec::from_iter(errors.chain(read.refusal()));
+    let errors = Vec::from_iter(errors.chain(read.refusal().map(|it| it.into_text())));
     println!(
         "{}",
         json!({"bookings": Vec::from_iter(bookings), "errors": errors, "reading": read.reading})

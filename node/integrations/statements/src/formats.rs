@@ -17,6 +17,7 @@ use std::io::{self, BufRead};
 use encoding_rs::Encoding;
 use jiff::tz::TimeZone;
 use onsale_sheets::mapping::Mappings;
+use onsale_units::Message;
 
 use crate::statement::{BalanceCheck, Booking, LINES_MAX, Reading, Skip};
 use crate::table::{Cells, Splitter, Table, normalize_column};
@@ -285,11 +286,11 @@ impl<'a> Context<'a> {
         }));
     }
 
-    fn emit_broken_row(&mut self, cause: String, text: String) {
+    fn emit_broken_row(&mut self, cause: impl Into<Message>, text: String) {
         self.has_broken_rows = true;
         (self.emit)(Item::Broken {
             line: self.line,
-            cause,
+            cause: cause.into(),
             text,
         });
     }

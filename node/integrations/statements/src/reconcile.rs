@@ -145,7 +145,8 @@ fn read_all(
             }
             Item::Broken { line, cause, text } => {
                 tally.report(
-                    Difference::new(DifferenceKind::BrokenRow, cause).with_location(path, line),
+                    Difference::new(DifferenceKind::BrokenRow, cause.into_text())
+                        .with_location(path, line),
                 );
                 let row = Row {
                     hints: text,

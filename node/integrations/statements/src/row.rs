@@ -1,5 +1,6 @@
 //! The provider's side of a reconciliation, in one shape for all formats.
 
+use onsale_units::Message;
 use serde::{Deserialize, Serialize};
 
 use crate::{Kind, money, time};
@@ -11,7 +12,7 @@ pub enum Item {
     /// A row that cannot be read. Its text may still name an order.
     Broken {
         line: u64,
-        cause: String,
+        cause: Message,
         text: String,
     },
     /// A total that is missing or disagrees with the rows.

@@ -5,6 +5,7 @@ use std::io::{self, Cursor};
 
 use jiff::tz::TimeZone;
 use onsale_sheets::mapping::{Mappings, Proposal};
+use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -39,7 +40,7 @@ pub struct Booking {
 #[derive(Clone, Debug)]
 pub struct Unreadable {
     pub line: u64,
-    pub cause: String,
+    pub cause: Message,
     pub text: String,
 }
 
@@ -50,7 +51,7 @@ pub struct Reading {
     pub skipped: BTreeMap<Skip, u32>,
     pub balances: BalanceCheck,
     /// What was assumed.
-    pub notes: Vec<String>,
+    pub notes: Vec<Message>,
     /// Null for a camt file, which needs no mapping.
     pub mapping: Option<Proposal>,
 }
@@ -85,7 +86,7 @@ pub enum BalanceCheck {
 
 impl Statement {
     /// Returns why nothing was read, if a required column is missing.
-    pub fn refusal(&self) -> Option<String> {
+    pub fn refusal(&self) -> Option<Message> {
         self.reading.refusal()
     }
 }
@@ -116,11 +117,11 @@ impl Reading {
             .map(String::from)
             .into_iter()
             .chain(skipped)
-            .chain(self.notes.clone())
+            .chain(self.notes.iter().map(Message::to_string))
             .collect()
     }
 
-    pub(crate) fn refusal(&self) -> Option<String> {
+    pub(crate) fn refusal(&self) -> Option<Message> {
         let proposal = self.mapping.as_ref().filter(|it| !it.missing.is_empty())?;
         let columns = proposal.columns.iter().take(30).map(|it| {
             let example = it.examples.first().filter(|_| it.heading.is_empty());
@@ -140,14 +141,15 @@ pub fn read(file: &[u8], options: &Options, mappings: &Mappings) -> io::Result<S
     let mut emit = |item| {
         let (line, cause, text) = match item {
             Item::Broken { line, cause, text } => (line, cause, text),
-            Item::WrongTotal { line, cause } => (line, cause, String::new()),
+            Item::WrongTotal { line, cause } => (line, cause.into(), String::new()),
             Item::Row(_) | Item::Period { .. } => {
                 is_from_provider = true;
                 return;
             }
         };
         if unreadable.len() <= LINES_MAX {
-            let (cause, text) = (format!("{cause:.300}"), format!("{text:.1000}"));
+            let cause = Message::quoting(format!("{cause:.300}"), cause.ids());
+            let text = format!("{text:.1000}");
             unreadable.push(Unreadable { line, cause, text });
         }
     };

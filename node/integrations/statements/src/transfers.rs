@@ -123,7 +123,7 @@ pub fn match_statement(
             ..Row::default()
         },
         order: None,
-        verdict: Verdict::Unreadable(it.cause),
+        verdict: Verdict::Unreadable(it.cause.into_text()),
     }));
     let mut draft = Draft::new(Excerpt::default(), &transfers);
     for (line, booking) in lines.iter().zip(draft.add_statement(&lines)) {

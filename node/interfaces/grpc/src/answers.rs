@@ -59,7 +59,7 @@ async fn check(
     given: &[NewAnswer],
 ) -> Result<Vec<(u16, Person)>, Status> {
     let places = answers::apply(&questions(port, call, event_id).await?, &[], given);
-    let places = places.map_err(|reason| status::bad_field("answers", &reason))?;
+    let places = places.map_err(|reason| status::bad_field("answers", reason.into_text()))?;
     Ok(Vec::from_iter(
         places
             .into_iter()

@@ -165,7 +165,7 @@ impl CatalogueService for Catalogue {
             .events
             .search(router, request.get_ref(), viewer, is_shown)
             .await;
-        let to_status = |InvalidField(field, reason)| status::bad_field(field, reason);
+        let to_status = |InvalidField(field, reason)| status::bad_field(field, reason.into_text());
         result.map(Response::new).map_err(to_status)
     }
 

@@ -85,7 +85,7 @@ fn rejected_with(extra: Metadata, rejection: Rejection, now_ms: u64) -> Status {
     if rejection.retry() == Retry::Later {
         details.set_retry_info(Some(delay));
     }
-    let message = rejection::explanation(rejection);
+    let message = rejection::explanation(rejection).into_text();
     Status::with_error_details(code(about.class), message, details)
 }
 

@@ -488,7 +488,7 @@ fn join_rejection(at: u32, rejection: Rejection) -> JoinRefused {
         at,
         reason: rejection::name(rejection).to_owned(),
         again: false,
-        detail: rejection::explanation(rejection).into_owned(),
+        detail: rejection::explanation(rejection).into_text(),
     }
 }
 

@@ -67,7 +67,9 @@ async fn report(call: Call) -> Response {
             let revenue =
                 fetch_revenue(&app, &credentials, event.event_id, &period, organiser).await;
             let revenue = revenue.map_err(|mut problem| {
-                problem.detail = format!("cannot report on {:?}: {}", event.name, problem.detail);
+                problem.detail = problem
+                    .detail
+                    .prefixed(format_args!("cannot report on {:?}", event.name));
                 problem.with("event_id", event.event_id)
             })?;
             report.add(&event, revenue);

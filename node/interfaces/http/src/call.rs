@@ -16,7 +16,9 @@ use std::time::Duration;
 
 use actix_web::dev::Payload;
 use actix_web::http::header::{AUTHORIZATION, ContentType, HeaderName, HeaderValue};
-use actix_web::{FromRequest, HttpMessage as _, HttpRequest, HttpResponse, web};
+use actix_web::{
+    FromRequest, HttpMessage as _, HttpRequest, HttpResponse, HttpResponseBuilder, web,
+};
 use bytes::Bytes;
 use futures::TryStreamExt as _;
 use futures::future::{BoxFuture, LocalBoxFuture};
@@ -29,7 +31,9 @@ use onsale_auth::role::{Right, Role};
 use onsale_cluster::author;
 use onsale_cluster::components::ClientIdentity;
 use onsale_domain::ids::{HoldId, IdempotencyKey, OrderId};
-use onsale_engine::forward::{CALLER_HEADER, ForwardError, ForwardedRequest, HOP_HEADER};
+use onsale_engine::forward::{
+    CALLER_HEADER, ForwardError, ForwardedRequest, HOP_HEADER, MESSAGE_IDS_HEADER,
+};
 use onsale_engine::trace::{CallSpan, TRACE_HEADER, with_span};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -84,6 +88,19 @@ pub(crate) fn credential(request: &HttpRequest, admin: &Admin) -> Result<String,
     let token = bearer(request)
         .or_else(|missing| crate::cookie::session_token(request, admin).ok_or(missing));
     token.map(str::to_owned)
+}
+
+fn wants_message_ids(request: &HttpRequest) -> bool {
+    request.headers().contains_key(MESSAGE_IDS_HEADER)
+}
+
+fn to_json(body: &impl Serialize, with_message_ids: bool) -> Result<Vec<u8>, Problem> {
+    let json = if with_message_ids {
+        onsale_units::message::to_json(body)
+    } else {
+        serde_json::to_vec(body)
+    };
+    json.map_err(|error| Problem::new(Reason::Internal, error.to_string()))
 }
 
 impl FromRequest for Call {
@@ -303,7 +320,7 @@ impl Call {
     pub(crate) fn ticket_index(&self) -> Result<u16, Problem> {
         let index = self.numeric_param::<u16>("place")?.checked_sub(1);
         index.ok_or_else(|| {
-            Problem::bad_request(format!("place: {}", onsale_units::message!("input.one")))
+            Problem::bad_request(onsale_units::message!("input.one").prefixed("place"))
         })
     }
 
@@ -345,10 +362,16 @@ impl Call {
         F: Future<Output = Answer<T>> + Send + 'static,
     {
         let work = work(Arc::clone(&self.app.admin));
-        self.reply_json(Box::pin(async move {
-            let json = serde_json::to_vec(&work.await?);
-            Ok(json.map_err(|error| Problem::new(Reason::Internal, error.to_string()))?)
-        }))
+        let wants_ids = wants_message_ids(&self.request);
+        self.reply_json(Box::pin(
+            async move { Ok(to_json(&work.await?, wants_ids)?) },
+        ))
+    }
+
+    /// Finishes a response whose body may contain messages, for a handler that cannot use [`Call::reply`].
+    pub fn respond(&self, response: &mut HttpResponseBuilder, body: &impl Serialize) -> Response {
+        let json = to_json(body, wants_message_ids(&self.request))?;
+        Ok(response.content_type(ContentType::json()).body(json))
     }
 
     fn reply_json(&self, work: BoxFuture<'static, Answer<Vec<u8>>>) -> Pending<'_, HttpResponse> {
@@ -417,14 +440,13 @@ impl Call {
             }
             work.await
         };
-        // Carry the trace span, the audit identity and the collector of translatable messages into the task.
+        // Carry the trace span and the audit identity into the task.
         let work = with_span(self.span(), work);
         let credential = credential(&self.request, &self.app.admin).unwrap_or_default();
         let work = onsale_admin::with_credential(credential, work);
         let work = author::scope(recording::author(&self.request), work);
         let requester = self.request.extensions().get::<Requester>().cloned();
         let work = Requester::scope(requester, work);
-        let work = onsale_units::message::Collector::current().scope(work);
         let recorder = Recorder::for_request(&self.request);
         let task = self.app.runtime.spawn(async move {
             let result = work.await;
@@ -570,5 +592,27 @@ impl Call {
             Err(ForwardError::BrokeOff(_)) if self.is_write() => Err(self.unknown_outcome()),
             Err(failure) => Err(unreachable(failure)),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use actix_web::test::TestRequest;
+    use onsale_units::message::listed_ids;
+
+    use super::*;
+
+    #[test]
+    fn success_lists_message_ids_only_on_request() {
+        let body = BTreeMap::from([("advice", onsale_units::message!("gate.blocked"))]);
+        let listed = |request: TestRequest| {
+            let wants_ids = wants_message_ids(&request.to_http_request());
+            listed_ids(&to_json(&body, wants_ids).unwrap())
+        };
+        assert!(listed(TestRequest::get()).is_empty());
+        let asking = TestRequest::get().insert_header((MESSAGE_IDS_HEADER, "1"));
+        assert_eq!(listed(asking), body["advice"].ids());
     }
 }

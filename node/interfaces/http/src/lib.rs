@@ -47,7 +47,6 @@ mod mailings;
 mod marketing;
 mod master_key;
 mod members;
-mod message_ids;
 mod metrics;
 mod migration;
 mod moves;

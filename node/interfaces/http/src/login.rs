@@ -52,7 +52,7 @@ pub async fn log_in(app: Data<AppState>, Body(body): Body) -> Response {
     } = serde_json::from_slice(&body)
         .map_err(|_| Problem::bad_request("body: must be {\"name\": …, \"password\": …}"))?;
     let admin = Arc::clone(&app.admin);
-    let work = app.spawn(async move {
+    let work = app.runtime.spawn(async move {
         admin
             .log_in(&name, password, code.as_deref(), SESSION_TTL, false)
             .await
@@ -106,7 +106,9 @@ pub async fn exchange(request: HttpRequest, app: Data<AppState>, Body(body): Bod
         .and_then(parse_basic)
         .unwrap_or((grant.client_id, grant.client_secret));
     let admin = Arc::clone(&app.admin);
-    let work = app.spawn(async move { admin.exchange(&client_id, &secret, OAUTH_TTL).await });
+    let work = app
+        .runtime
+        .spawn(async move { admin.exchange(&client_id, &secret, OAUTH_TTL).await });
     match work.await.map_err(task_failed)? {
         Ok((token, ends_ms)) => {
             let expires_in = ends_ms.saturating_sub(app.admin.now_ms()) / 1000;

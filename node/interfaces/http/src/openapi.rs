@@ -10,11 +10,11 @@ mod manual;
 use actix_web::http::Method;
 use onsale_api::problem::Problem;
 use onsale_auth::role::Role;
+use onsale_units::message::MessageId;
 use schemars::SchemaGenerator;
 use schemars::generate::SchemaSettings;
 use serde_json::{Value, json};
 
-use crate::message_ids::MessageId;
 use crate::route_table::{Endpoint, RouteDocs, RouteTable};
 
 const SCHEMAS: &str = "/components/schemas";

@@ -48,7 +48,9 @@ async fn pair(app: Data<AppState>, Body(body): Body) -> Response {
     let request: PairPhone = serde_json::from_slice(&body)
         .map_err(|_| Problem::bad_request("body: must contain `code` and `device`"))?;
     let admin = app.admin.clone();
-    let paired = app.spawn(async move { pairing::pair(&admin, request).await });
+    let paired = app
+        .runtime
+        .spawn(async move { pairing::pair(&admin, request).await });
     let paired = paired.await.map_err(task_failed)??;
     Ok(no_store().json(paired))
 }

@@ -58,7 +58,7 @@ pub async fn add(call: Call) -> Response {
             .await
     });
     Ok(match added.await? {
-        Handled::Local(partner) => HttpResponse::Created().json(partner),
+        Handled::Local(partner) => call.respond(&mut HttpResponse::Created(), &partner)?,
         Handled::Remote(response) => response,
     })
 }
@@ -88,7 +88,7 @@ pub async fn add_key(call: Call) -> Response {
     let added =
         call.run(move |admin| async move { admin.make_key(&operator, idempotency_key, key).await });
     Ok(match added.await? {
-        Handled::Local(key) => HttpResponse::Created().json(key),
+        Handled::Local(key) => call.respond(&mut HttpResponse::Created(), &key)?,
         Handled::Remote(response) => response,
     })
 }

@@ -52,9 +52,10 @@ async fn create(call: Call) -> Response {
         Ok(summary)
     });
     Ok(match created.await? {
-        Handled::Local(summary) => HttpResponse::Created()
-            .insert_header((LOCATION, format!("/v1/events/{}", summary.entry.event_id)))
-            .json(summary),
+        Handled::Local(summary) => {
+            let location = (LOCATION, format!("/v1/events/{}", summary.entry.event_id));
+            call.respond(HttpResponse::Created().insert_header(location), &summary)?
+        }
         Handled::Remote(response) => response,
     })
 }

@@ -171,11 +171,10 @@ async fn observe(
     let started = Instant::now();
     crate::peer_paths::translate(&mut request);
     let span = start_span(&request);
-    // Collect the IDs of the messages that the handler formats, so that the client can translate them.
-    let collector = onsale_units::message::Collector::default();
-    let handled = collector.clone().scope(async { next.call(request).await });
-    let response = crate::call::recording::ensure_recorded(handled.await?).await;
-    let mut response = crate::message_ids::attach(response.map_into_boxed_body(), &collector);
+    let response = next.call(request).await?;
+    let mut response = crate::call::recording::ensure_recorded(response)
+        .await
+        .map_into_boxed_body();
     if let Some(span) = &span {
         finish_span(span, &mut response);
     }

@@ -57,7 +57,9 @@ async fn new_secret(request: HttpRequest, app: Data<AppState>) -> Response {
 async fn set(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let body = secret_body(&request, &body, "`secret` and `new_code`")?;
     let (admin, token) = (app.admin.clone(), credential(&request, &app.admin)?);
-    let work = app.spawn(async move { admin.set_second_factor(&token, body).await });
+    let work = app
+        .runtime
+        .spawn(async move { admin.set_second_factor(&token, body).await });
     let ((token, _), codes) = work.await.map_err(task_failed)??;
     Ok(with_cookie(&request, &app.admin, &token)?.json(codes))
 }
@@ -65,7 +67,9 @@ async fn set(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Res
 async fn remove(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let RemoveSecondFactor { code } = secret_body(&request, &body, "`code`")?;
     let (admin, token) = (app.admin.clone(), credential(&request, &app.admin)?);
-    let work = app.spawn(async move { admin.remove_second_factor(&token, code.as_deref()).await });
+    let work = app
+        .runtime
+        .spawn(async move { admin.remove_second_factor(&token, code.as_deref()).await });
     let (token, _) = work.await.map_err(task_failed)??;
     session_response(&request, &app.admin, &token)
 }

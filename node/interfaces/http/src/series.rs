@@ -24,6 +24,7 @@ use onsale_api::text::id_text;
 use onsale_auth::role::Right::*;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_engine::forward::{ForwardError, ForwardedRequest, MESSAGE_IDS_HEADER};
+use onsale_units::message::{Message, listed_ids};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -206,13 +207,10 @@ impl Job {
         let stream = response.into_stream();
         let parts: Vec<Bytes> = stream.try_collect().await.map_err(unreachable)?;
         let body = parts.concat();
-        crate::message_ids::collect_from_peer(&body);
         if is_success {
             return Ok(body);
         }
-        Err(serde_json::from_slice::<Problem>(&body)
-            .unwrap_or_else(internal)
-            .into())
+        Err(problem_in(&body).into())
     }
 }
 
@@ -222,12 +220,21 @@ fn step_keys(key: IdempotencyKey) -> impl Fn() -> IdempotencyKey {
     move || IdempotencyKey(key.0 ^ u128::from(count.fetch_add(1, Ordering::Relaxed)) << 24)
 }
 
-fn warnings_in(response: &[u8]) -> Vec<String> {
-    let body: Value = serde_json::from_slice(response).unwrap_or_default();
-    Vec::deserialize(&body["warnings"]).unwrap_or_default()
+/// Reads another node's error response.
+fn problem_in(response: &[u8]) -> Problem {
+    let mut problem = serde_json::from_slice::<Problem>(response).unwrap_or_else(internal);
+    problem.detail = Message::quoting(problem.detail.into_text(), &listed_ids(response));
+    problem
 }
 
-fn record_outcome(row: &mut PerformanceResult, answer: Answer<(PerformanceOutcome, Vec<String>)>) {
+fn warnings_in(response: &[u8]) -> Vec<Message> {
+    let body: Value = serde_json::from_slice(response).unwrap_or_default();
+    let texts = Vec::<String>::deserialize(&body["warnings"]).unwrap_or_default();
+    let ids = listed_ids(response);
+    Vec::from_iter(texts.into_iter().map(|it| Message::quoting(it, &ids)))
+}
+
+fn record_outcome(row: &mut PerformanceResult, answer: Answer<(PerformanceOutcome, Vec<Message>)>) {
     row.outcome = Failed;
     match answer {
         Ok(outcome) => (row.outcome, row.notes) = outcome,
@@ -244,7 +251,7 @@ fn record_outcome(row: &mut PerformanceResult, answer: Answer<(PerformanceOutcom
 fn result(
     series_id: u64,
     performances: Vec<PerformanceResult>,
-    warnings: Vec<String>,
+    warnings: Vec<Message>,
 ) -> SeriesResult {
     let complete = performances.iter().all(|row| row.outcome.is_done());
     SeriesResult {
@@ -261,4 +268,22 @@ fn encode(body: &impl Serialize) -> Result<Bytes, Problem> {
 
 fn internal(error: serde_json::Error) -> Problem {
     Problem::new(Reason::Internal, error.to_string())
+}
+
+#[cfg(test)]
+mod tests {
+    use std::collections::BTreeMap;
+
+    use onsale_units::message;
+
+    use super::*;
+
+    #[test]
+    fn message_ids_survive_forwarding() {
+        let sent = message!("gate.early", message!("duration.hours", 3)).prefixed("code");
+        let failure = message::to_json(&Problem::bad_request(sent.clone())).unwrap();
+        assert_eq!(problem_in(&failure).detail.ids(), sent.ids());
+        let success = message::to_json(&BTreeMap::from([("warnings", [&sent])])).unwrap();
+        assert_eq!(warnings_in(&success)[0].ids(), sent.ids());
+    }
 }

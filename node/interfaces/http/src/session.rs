@@ -139,7 +139,7 @@ async fn sign_in(request: HttpRequest, app: Data<AppState>, Body(body): Body) ->
         || Problem::bad_request("body: must contain one of: `key`; `name` with `password`; `link`");
     let form: SignIn = serde_json::from_slice(&body).map_err(|_| invalid())?;
     let admin = Arc::clone(&app.admin);
-    let work = app.spawn(async move {
+    let work = app.runtime.spawn(async move {
         let code = form.code.as_deref();
         match (
             form.key,
@@ -207,7 +207,9 @@ pub fn with_cookie(
 async fn confirm(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let ConfirmPassword { password } = secret_body(&request, &body, "`password`")?;
     let (admin, token) = (Arc::clone(&app.admin), credential(&request, &app.admin)?);
-    let work = app.spawn(async move { admin.confirm_password(&token, password).await });
+    let work = app
+        .runtime
+        .spawn(async move { admin.confirm_password(&token, password).await });
     let (token, _) = work.await.map_err(task_failed)??;
     session_response(&request, &app.admin, &token)
 }

@@ -73,7 +73,9 @@ async fn options(request: HttpRequest, app: Data<AppState>) -> Response {
 async fn start(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let admin = app.admin.clone();
     let body = secret_body(&request, &body, "`provider` and `console_url`")?;
-    let work = app.spawn(async move { admin.start_sign_on(body).await });
+    let work = app
+        .runtime
+        .spawn(async move { admin.start_sign_on(body).await });
     Ok(no_store().json(work.await.map_err(task_failed)??))
 }
 
@@ -88,6 +90,8 @@ pub(crate) async fn callback(request: HttpRequest) -> HttpResponse {
 async fn finish(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let admin = app.admin.clone();
     let body = secret_body(&request, &body, "`start`, `secret` and `response`")?;
-    let work = app.spawn(async move { admin.finish_sign_on(body, SESSION_TTL).await });
+    let work = app
+        .runtime
+        .spawn(async move { admin.finish_sign_on(body, SESSION_TTL).await });
     session_response(&request, &app.admin, &work.await.map_err(task_failed)??.0)
 }

@@ -8,7 +8,6 @@ use onsale_auth::shares::TenantSemaphore;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_engine::forward::HttpForwarder;
 use onsale_engine::trace::Tracer;
-use onsale_units::message::Collector;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::runtime::Handle;
@@ -85,13 +84,5 @@ impl AppState {
             .random();
         let key = uuid::Builder::from_unix_timestamp_millis(self.admin.confirmed_ms(), &random);
         IdempotencyKey(key.into_uuid().as_u128())
-    }
-
-    /// Continues the current request on the main runtime.
-    pub(crate) fn spawn<T: Send + 'static>(
-        &self,
-        work: impl Future<Output = T> + Send + 'static,
-    ) -> tokio::task::JoinHandle<T> {
-        self.runtime.spawn(Collector::current().scope(work))
     }
 }

@@ -88,7 +88,9 @@ async fn set_password(request: HttpRequest, app: Data<AppState>, Body(body): Bod
     let expected = "`new_password`, and either `token` or `name` with `password`";
     let body: SetPassword = secret_body(&request, &body, expected)?;
     let admin = app.admin.clone();
-    let work = app.spawn(async move { admin.set_password(body, SESSION_TTL).await });
+    let work = app
+        .runtime
+        .spawn(async move { admin.set_password(body, SESSION_TTL).await });
     let (token, _) = work.await.map_err(task_failed)??;
     session_response(&request, &app.admin, &token)
 }
@@ -100,7 +102,8 @@ async fn read_link(request: HttpRequest, app: Data<AppState>, Body(body): Body) 
 
 async fn forgot_password(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let (admin, body) = (app.admin.clone(), secret_body(&request, &body, "`email`")?);
-    app.spawn(async move { admin.forgot_password(body) })
+    app.runtime
+        .spawn(async move { admin.forgot_password(body) })
         .await
         .map_err(task_failed)??;
     Ok(HttpResponse::NoContent().finish())

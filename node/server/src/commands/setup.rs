@@ -63,7 +63,7 @@ pub struct ResetArgs {
 }
 
 fn username(email: &str) -> Result<String, String> {
-    onsale_api::team::username(email).map_err(|problem| problem.detail)
+    onsale_api::team::username(email).map_err(|problem| problem.detail.into_text())
 }
 
 pub fn reset_sign_in(args: ResetArgs) -> anyhow::Result<()> {

@@ -194,7 +194,7 @@ pub(crate) fn auth_problem(error: Refused) -> Problem {
         Refused::Unknown => Reason::NotReady,
         _ => Reason::Unauthenticated,
     };
-    Problem::new(reason, error.to_string())
+    Problem::new(reason, error)
 }
 
 impl Admin {

@@ -243,7 +243,7 @@ pub(crate) fn rejected(rejection: MapRejection) -> Problem {
     };
     let mut problem = Problem::new(
         reason,
-        onsale_units::message::tag(message_id, &rejection.to_string()),
+        onsale_units::message::tag(message_id, rejection.to_string()),
     );
     // Waiting does not end these conflicts.
     if matches!(

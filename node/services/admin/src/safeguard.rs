@@ -16,6 +16,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_cluster::author;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_proto::log::v1::change_owner_emails::Step;
+use onsale_units::Message;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
@@ -152,7 +153,12 @@ impl Admin {
             Some(Requester {
                 unconfirmed: Some(problem),
                 ..
-            }) => Err(problem),
+            }) => {
+                // The problem has been stored, which drops its message ID.
+                let known = onsale_units::message!("team.confirm");
+                let detail = Message::quoting(problem.detail.as_str(), known.ids());
+                Err(problem.with_explanation(detail))
+            }
             _ => self.require_confirmation(),
         }
     }

@@ -16,7 +16,7 @@ use onsale_domain::rejection::Rejection;
 use onsale_domain::season::EVENTS_MAX;
 use onsale_domain::season::queries::{GetOverview, GetRenewal, Overview};
 use onsale_proto::channel::v1::SeatMap;
-use onsale_units::message;
+use onsale_units::{Message, message};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -237,7 +237,7 @@ async fn seat_names(admin: &Admin, event_id: u64) -> Answer<Arc<SeatMap>> {
     Ok(admin.seat_name_cache.map(&layout).map_err(internal)?)
 }
 
-fn conflict(reason: impl Into<String>) -> Refusal {
+fn conflict(reason: impl Into<Message>) -> Refusal {
     Problem::new(Reason::Conflict, reason.into())
         .permanent()
         .into()

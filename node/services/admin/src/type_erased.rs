@@ -1,7 +1,6 @@
 //! Runs closures on blocking threads and sale actors, with their types erased.
 //!
-//! Otherwise the task and channel code would be compiled once for each of about a hundred callers. Translatable
-//! messages that a closure creates are collected for the calling request.
+//! Otherwise the task and channel code would be compiled once for each of about a hundred callers.
 
 use std::any::Any;
 
@@ -10,7 +9,6 @@ use onsale_actors::SaleHandle;
 use onsale_actors::sale::ReadFailure;
 use onsale_api::problem::Problem;
 use onsale_domain::Sale;
-use onsale_units::message::Collector;
 use tokio::task::{JoinError, JoinHandle};
 
 use crate::refusals::internal;
@@ -44,13 +42,11 @@ pub(crate) async fn read_now<T: Send + 'static>(
 }
 
 fn spawn_boxed(work: Box<dyn FnOnce() -> Value + Send>) -> JoinHandle<Value> {
-    let collector = Collector::current();
-    tokio::task::spawn_blocking(move || collector.run(work))
+    tokio::task::spawn_blocking(work)
 }
 
 fn read_boxed(replica: &SaleHandle, read: Read) -> BoxFuture<'_, Result<Value, ReadFailure>> {
-    let collector = Collector::current();
-    Box::pin(replica.read_now(move |sale, now_ms| collector.run(|| read(sale, now_ms))))
+    Box::pin(replica.read_now(read))
 }
 
 fn downcast<T: 'static>(value: Value) -> T {

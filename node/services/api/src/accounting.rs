@@ -136,10 +136,9 @@ impl LocalPeriod {
         };
         let period = parse("from", &self.from, 0)?..parse("until", &self.until, u64::MAX)?;
         if period.end < period.start {
-            return Err(Problem::bad_request(format!(
-                "until: {}",
-                onsale_units::message!("input.range")
-            )));
+            return Err(Problem::bad_request(
+                onsale_units::message!("input.range").prefixed("until"),
+            ));
         }
         Ok(period)
     }

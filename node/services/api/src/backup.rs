@@ -1,5 +1,6 @@
 //! The backup's destination, its state, and the recovery file.
 
+use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -51,7 +52,7 @@ pub struct BackupStatus {
     pub complete_until: Option<String>,
     pub last_drill_at: Option<String>,
     /// The last failure since the node started or the destination changed.
-    pub last_failure: Option<String>,
+    pub last_failure: Option<Message>,
     pub last_failure_at: Option<String>,
     /// Whether no recovery file has the current destination, credentials and master key.
     pub needs_recovery_file: bool,
@@ -77,8 +78,7 @@ impl BackupDestination {
 
     /// Validates typed settings, and gives equal ones the same spelling.
     pub fn checked(mut self) -> Result<BackupDestination, Problem> {
-        let invalid =
-            |field: &str, reason: &str| Problem::bad_request(format!("{field}: {reason}"));
+        let invalid = |field: &str, reason: Message| Problem::bad_request(reason.prefixed(field));
         for (field, text) in [
             ("location", &mut self.location),
             ("endpoint", &mut self.endpoint),

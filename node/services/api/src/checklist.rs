@@ -1,5 +1,6 @@
 //! The checklist of settings that an event needs before it goes on sale.
 
+use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -21,7 +22,7 @@ pub struct Checklist {
     /// What the organiser's profile lacks, of `address`, `email`, `terms` and `privacy`.
     pub missing_legal: Vec<&'static str>,
     /// Tickets that cannot be sold because of the entry rules.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
     /// The event's page in the shop. Null if the node knows no shop.
     pub shop_url: Option<String>,
     /// Whether other machines can open the shop's URL.
@@ -34,5 +35,5 @@ pub struct Checklist {
 pub struct LeftTestMode {
     /// False if the event was not in test mode. Then nothing was deleted.
     pub changed: bool,
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
 }

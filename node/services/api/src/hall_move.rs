@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use onsale_domain::ids::SeatRef;
 use onsale_domain::reseating::{Assignment, Obstacle};
+use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -81,7 +82,7 @@ pub struct HallMove {
     pub refund_until: String,
     /// Every order and hold that moves.
     pub parties: Vec<ProposedParty>,
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
 }
 
 #[derive(Serialize, Deserialize, JsonSchema)]

@@ -3,6 +3,7 @@
 use onsale_cluster::map::Halls;
 use onsale_plan::{Normalised, Options, PlanError};
 use onsale_proto::log::v1::{HallCategory, PutHall};
+use onsale_units::Message;
 use prost::Message as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -78,7 +79,7 @@ pub struct Hall {
 pub struct ConvertedPlan {
     /// The plan in the format from which halls and events are created.
     pub plan: Box<RawValue>,
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
 }
 
 impl SaveHall {
@@ -173,21 +174,18 @@ impl ConvertedPlan {
         let result = onsale_plan::to_plan_json(file)
             .and_then(|json| onsale_plan::normalise(&json, &options));
         let Normalised {
-            mut plan,
-            mut report,
-            ..
+            mut plan, report, ..
         } = result.map_err(invalid)?;
         if plan.name.trim().is_empty() {
             plan.name = name;
         }
+        let mut warnings = Vec::from_iter(report.warnings.into_iter().map(Message::from));
         if report.duplicate_seats > 0 {
-            report
-                .warnings
-                .push(onsale_units::message!("plan.ids", report.duplicate_seats));
+            warnings.push(onsale_units::message!("plan.ids", report.duplicate_seats));
         }
         Ok(ConvertedPlan {
             plan: to_raw_value(&plan).map_err(internal)?,
-            warnings: report.warnings,
+            warnings,
         })
     }
 }
@@ -197,7 +195,7 @@ fn too_large() -> Problem {
 }
 
 fn invalid(error: PlanError) -> Problem {
-    Problem::new(Reason::InvalidPlan, error.to_string())
+    Problem::new(Reason::InvalidPlan, error)
 }
 
 fn internal(error: impl ToString) -> Problem {

@@ -111,19 +111,17 @@ fn check_times(start_ms: i64, details: &SaleDetails, zone: &Zone) -> Result<(), 
     let last_ms =
         last_ms.or((start_ms > 0 && !details.open_ended).then_some(start_ms + 86_400_000));
     let detail = if end_ms.min(opens_ms).min(closes_ms) < 0 {
-        "ends_at, sale_opens_at and sale_closes_at must be after 1970".to_owned()
+        "ends_at, sale_opens_at and sale_closes_at must be after 1970".into()
     } else if end_ms != 0 && start_ms == 0 {
-        "ends_at: the event has no start. Set starts_at too".to_owned()
+        "ends_at: the event has no start. Set starts_at too".into()
     } else if end_ms != 0 && end_ms <= start_ms {
         format!(
             "ends_at: must be after the start, {}",
             zone.format_time(start_ms)
         )
+        .into()
     } else if let Some(last_ms) = last_ms.filter(|last_ms| *last_ms <= opens_ms) {
-        format!(
-            "sale_opens_at: {}",
-            onsale_units::message!("terms.closing", zone.format_time(last_ms))
-        )
+        onsale_units::message!("terms.closing", zone.format_time(last_ms)).prefixed("sale_opens_at")
     } else {
         return Ok(());
     };

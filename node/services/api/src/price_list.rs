@@ -75,12 +75,12 @@ fn decode(file: &[u8], kind: &str, bytes_max: usize) -> Result<String, Problem> 
 /// Reads the source of a list that a sale already has.
 pub fn read_stored(text: &str) -> Result<PriceList, Problem> {
     PriceList::read_stored(text, timestamp::parse)
-        .map_err(|errors| Problem::new(Reason::Internal, errors.to_string()))
+        .map_err(|errors| Problem::new(Reason::Internal, errors.join("\n")))
 }
 
 pub fn read(text: &str) -> Result<PriceList, Problem> {
     PriceList::read(text, timestamp::parse)
-        .map_err(|errors| Problem::new(Reason::BadRequest, errors.to_string().replace('\n', "; ")))
+        .map_err(|errors| Problem::new(Reason::BadRequest, errors.join("; ")))
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ use anyhow::{Context as _, bail};
 use onsale_domain::price::TICKETS_MAX;
 use onsale_prices::{Event, Preview, PriceList, Quote, QuoteRequest, TicketRequest, Unmatched};
 use onsale_proto::channel::v1::SeatMap;
+use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -33,7 +34,7 @@ pub struct Report {
     /// Sections that rules refer to but that are not in the seating plan.
     pub unknown_sections: Vec<String>,
     /// Likely mistakes, such as rules that give no discount.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
 }
 
 /// Summarises a price list, and compares it with the seating plan if there is one.

@@ -10,6 +10,7 @@ use std::fmt;
 
 use onsale_domain::rejection::{Class, Rejection, Retry};
 use onsale_proto::channel::v1::FailureReason;
+use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -24,7 +25,7 @@ pub struct Problem {
     pub title: String,
     pub status: u16,
     /// A human-readable explanation. Its wording can change.
-    pub detail: String,
+    pub detail: Message,
     /// A stable code for programs. It matches the reason in gRPC's ErrorInfo.
     pub reason: String,
     /// Named details of the error, such as the seat that is taken.
@@ -155,7 +156,7 @@ impl Problem {
         self.reason == reason.properties().1
     }
 
-    pub fn new(reason: Reason, detail: impl Into<String>) -> Problem {
+    pub fn new(reason: Reason, detail: impl Into<Message>) -> Problem {
         let (status, code, title, retry) = reason.properties();
         Problem {
             kind: urn(code),
@@ -176,7 +177,7 @@ impl Problem {
     }
 
     /// Replaces the explanation with a more specific one.
-    pub fn with_explanation(mut self, detail: impl Into<String>) -> Problem {
+    pub fn with_explanation(mut self, detail: impl Into<Message>) -> Problem {
         self.detail = detail.into();
         self
     }
@@ -193,7 +194,7 @@ impl Problem {
         self
     }
 
-    pub fn bad_request(detail: impl Into<String>) -> Problem {
+    pub fn bad_request(detail: impl Into<Message>) -> Problem {
         Problem::new(Reason::BadRequest, detail)
     }
 
@@ -268,7 +269,7 @@ impl Problem {
             kind: urn(code),
             title: title(code),
             status: status(rejection.about().class),
-            detail: rejection::explanation(rejection).into_owned(),
+            detail: rejection::explanation(rejection),
             reason: code.into(),
             in_the_way: details
                 .map(|(name, value)| (name.to_owned(), value))

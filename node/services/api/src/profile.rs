@@ -236,7 +236,7 @@ mod tests {
         profile
             .into_stored(String::new())
             .map(Profile::from)
-            .map_err(|problem| problem.detail)
+            .map_err(|problem| problem.detail.into_text())
     }
 
     #[test]

@@ -2,6 +2,7 @@
 
 use std::net::IpAddr;
 
+use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -68,7 +69,7 @@ pub struct Readiness {
     /// The event's payment accounts that take only test money.
     pub test_accounts: Vec<String>,
     /// Why buyers cannot sign in although email works, and what to do. Empty if they can.
-    pub sign_in_problem: Vec<String>,
+    pub sign_in_problem: Vec<Message>,
     pub rehearsal: RehearsalSummary,
 }
 

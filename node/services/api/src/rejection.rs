@@ -2,13 +2,11 @@
 //!
 //! A `PassFault` is the reason why a waiting-room pass was refused. `PassFault::Unsaid` means that none was recorded.
 
-use std::borrow::Cow;
-
 use onsale_domain::ids::SeatRef;
 use onsale_domain::rejection::{DetailValue, PassFault, Phase, Rejection, Retry};
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::RejectionReason;
-use onsale_units::message;
+use onsale_units::{Message, message};
 
 pub fn reason(rejection: Rejection) -> RejectionReason {
     let number = i32::from(rejection.about().number);
@@ -22,7 +20,7 @@ pub fn name(rejection: Rejection) -> &'static str {
 }
 
 /// Returns a human-readable explanation.
-pub fn explanation(rejection: Rejection) -> Cow<'static, str> {
+pub fn explanation(rejection: Rejection) -> Message {
     let sentence = rejection.about().sentence;
     match rejection {
         Rejection::PassInvalid { fault } if fault != PassFault::Unsaid => {
@@ -30,14 +28,14 @@ pub fn explanation(rejection: Rejection) -> Cow<'static, str> {
         }
         Rejection::SeatTaken { seat, count, .. } => seat_message(seat, count, "held or sold"),
         Rejection::SeatBlocked { seat, count, .. } => seat_message(seat, count, "not for sale"),
-        Rejection::SoldOut { free: 0, held, .. } if held > 0 => message!("seats.held", held).into(),
-        Rejection::SoldOut { free: 0, .. } => message!("seats.gone").into(),
-        Rejection::SoldOut { free, .. } => message!("seats.few", free).into(),
-        _ => message::tag(name(rejection), sentence).into(),
+        Rejection::SoldOut { free: 0, held, .. } if held > 0 => message!("seats.held", held),
+        Rejection::SoldOut { free: 0, .. } => message!("seats.gone"),
+        Rejection::SoldOut { free, .. } => message!("seats.few", free),
+        _ => message::tag(name(rejection), sentence),
     }
 }
 
-fn seat_message(first: SeatRef, count: u16, state: &str) -> Cow<'static, str> {
+fn seat_message(first: SeatRef, count: u16, state: &str) -> Message {
     let SeatRef { section, seat } = first;
     let more = match count.saturating_sub(1) {
         0 => String::new(),

@@ -112,7 +112,7 @@ pub fn validate_text(field: &str, value: &str, required: bool) -> Result<(), Pro
     } else {
         return Ok(());
     };
-    Err(Problem::bad_request(format!("{field}: {detail}")))
+    Err(Problem::bad_request(detail.prefixed(field)))
 }
 
 fn milliseconds(field: &str, seconds: u32) -> Result<u32, Problem> {

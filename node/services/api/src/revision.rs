@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 
 use onsale_plan::revision::SectionChange;
 use onsale_proto::channel::v1::SeatMap;
+use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
@@ -80,7 +81,7 @@ pub struct Revised {
     pub conflict_count: usize,
     /// The number of sold and held places in each standing section that would become too small.
     pub overfull: BTreeMap<String, u32>,
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
 }
 
 /// The changes in one section. The numbers count seats or standing places.

@@ -4,6 +4,7 @@ mod calendar;
 pub mod details;
 mod repetition;
 
+use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -54,7 +55,7 @@ pub struct CopyEvent {
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
 pub struct CopiedEvent {
     pub event_id: u64,
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
 }
 
 /// The state to which sales are brought. `open` also resumes a paused sale, and `closed` is final.
@@ -109,7 +110,7 @@ pub struct SeriesResult {
     /// False if any performance has failed or is pending. Send the same request again to finish it.
     pub complete: bool,
     pub performances: Vec<PerformanceResult>,
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
 }
 
 #[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
@@ -120,7 +121,7 @@ pub struct PerformanceResult {
     pub starts_at: Option<String>,
     pub outcome: PerformanceOutcome,
     /// Why something was skipped, and likely mistakes in the price list and policy.
-    pub notes: Vec<String>,
+    pub notes: Vec<Message>,
     /// Why the performance failed.
     pub error: Option<Problem>,
 }

@@ -3,7 +3,7 @@
 use onsale_domain::promo_codes::TargetKind;
 use onsale_domain::shared_codes::Terms;
 use onsale_prices::Currency;
-use onsale_units::message;
+use onsale_units::{Message, message};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -70,7 +70,7 @@ pub struct ShareCodes {
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub struct SharedOffers {
     pub offers: Vec<SharedOffer>,
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
 }
 
 /// A rule or ticket type whose limits span events. A null limit is unlimited, and amounts are in minor units.

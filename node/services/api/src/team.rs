@@ -1,6 +1,7 @@
 //! Team members, invitations and passwords as JSON. Types that hold a secret do not implement `Debug`.
 
 use onsale_auth::role::{Role, Roles};
+use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -84,7 +85,7 @@ pub struct MemberLink {
     /// Whether a mail server accepted the email. If not, pass the link on yourself.
     pub emailed: bool,
     /// Why sending failed. Null if it succeeded, or if there is no mail server or email address.
-    pub email_error: Option<String>,
+    pub email_error: Option<Message>,
 }
 
 #[derive(Deserialize, JsonSchema)]

@@ -11,6 +11,7 @@ pub(crate) mod rewrite;
 mod tests;
 pub(crate) mod values;
 
+use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value};
@@ -110,7 +111,7 @@ pub struct TermsError {
     pub path: Vec<String>,
     /// The line in the file, if one is at fault.
     pub line: Option<usize>,
-    pub message: String,
+    pub message: Message,
 }
 
 /// An edited setting that no longer has the value of `base`.
@@ -146,5 +147,5 @@ pub struct TermsSaved {
     /// False if the event had these terms already.
     pub changed: bool,
     /// Likely mistakes that the change introduced.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
 }

@@ -191,7 +191,7 @@ fn describe_finding(actor: SaleId, sale: &Sale, found: &Discrepancy) -> String {
             let reason = match why {
                 Rejection::SeatTaken { .. } => "one of its seats is now held or sold".into(),
                 Rejection::SeatBlocked { .. } => "one of its seats is no longer for sale".into(),
-                _ => Problem::rejected(why).detail,
+                _ => Problem::rejected(why).detail.into_text(),
             };
             let money = describe_lost_money(actor, sale, found);
             let advice = money

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use onsale_domain::ids::{ChannelId, PartnerId};
+use onsale_units::Message;
 use sha2::{Digest as _, Sha256};
 
 use crate::role::{Role, Roles};
@@ -186,4 +187,13 @@ pub enum Refused {
         "this node cannot check API keys, because it has not joined its cluster yet or was removed from it: use another node"
     )]
     Unknown,
+}
+
+impl From<Refused> for Message {
+    fn from(error: Refused) -> Message {
+        match error {
+            Refused::Invalid => onsale_units::message!("api.key"),
+            other => other.to_string().into(),
+        }
+    }
 }

@@ -6,7 +6,7 @@ use anyhow::ensure;
 use bytes::Bytes;
 use onsale_auth::secret::random;
 use onsale_cluster::types::{NodeId, Term};
-use onsale_units::message;
+use onsale_units::{Message, message};
 
 use crate::layout::{CLUSTER, PROBES};
 use crate::{Backup, Store, claim, in_place};
@@ -18,7 +18,7 @@ const ERROR_CHARS_MAX: usize = 400;
 pub struct ProbeFailure {
     pub cause: &'static str,
     /// What failed, why, and what to do.
-    pub detail: String,
+    pub detail: Message,
 }
 
 impl ProbeFailure {
@@ -31,15 +31,15 @@ impl ProbeFailure {
             .take(ERROR_CHARS_MAX)
             .collect();
         let (cause, detail) = if has("allow_private|must begin with https") {
-            ("invalid", message!("backup.private").into())
+            ("invalid", message!("backup.private"))
         } else if has("NoSuchBucket") {
-            ("no_bucket", message!("backup.no_bucket").into())
+            ("no_bucket", message!("backup.no_bucket"))
         } else if has("InvalidAccessKeyId|SignatureDoesNotMatch|ExpiredToken|401 Unauthorized") {
-            ("credentials", message!("backup.credentials").into())
+            ("credentials", message!("backup.credentials"))
         } else if has("AuthorizationHeaderMalformed|Received redirect|Redirect</Code>") {
-            ("invalid", message!("backup.region").into())
+            ("invalid", message!("backup.region"))
         } else if has("No space left|uota exceeded|QuotaExceeded|Insufficient Storage") {
-            ("disk_full", message!("backup.full").into())
+            ("disk_full", message!("backup.full"))
         } else if has("AccessDenied") {
             ("not_writable", message!("backup.denied", text))
         } else if has("error sending request|did not respond") {
@@ -48,11 +48,11 @@ impl ProbeFailure {
         } else if has("Permission denied|Read-only file|not permitted|Not a directory") {
             ("not_writable", message!("backup.directory", text))
         } else if has("is encrypted|is not encrypted|with another key") {
-            ("wrong_key", message!("backup.key").into())
+            ("wrong_key", message!("backup.key"))
         } else if has("another cluster|forced takeover|by force|this cluster does not have") {
-            ("other_cluster", message!("backup.other").into())
+            ("other_cluster", message!("backup.other"))
         } else if has("was emptied") {
-            ("emptied", message!("backup.emptied").into())
+            ("emptied", message!("backup.emptied"))
         } else {
             ("failed", message!("backup.failed", text))
         };
@@ -79,12 +79,7 @@ impl Probe {
     /// Blocks until the test is over. It writes nothing to a store that holds another cluster's data.
     pub fn run(&self) -> Result<(), ProbeFailure> {
         let store = &self.store;
-        let failure = |cause, detail: &str| {
-            Err(ProbeFailure {
-                cause,
-                detail: detail.into(),
-            })
-        };
+        let failure = |cause, detail| Err(ProbeFailure { cause, detail });
         let dirs = store.dirs()?;
         if store.get(CLUSTER)?.is_some() {
             if !claim::is_own(store, &self.incarnations, self.takeover_term)? {

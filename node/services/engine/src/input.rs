@@ -21,6 +21,7 @@ use onsale_domain::command::{Command, Request};
 use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId, VisitorId};
 use onsale_domain::rejection::PassFault;
 use onsale_proto::channel::v1::JoinRequest;
+use onsale_units::Message;
 use tonic_types::FieldViolation;
 
 pub use self::checkout::{Checkout, EncryptedCommand, second_key};
@@ -51,8 +52,9 @@ impl CallerIdentity {
 pub struct Violations(Vec<FieldViolation>);
 
 impl Violations {
-    pub fn add(&mut self, field: &str, description: impl Into<String>) {
-        self.0.push(FieldViolation::new(field, description));
+    pub fn add(&mut self, field: &str, description: impl Into<Message>) {
+        self.0
+            .push(FieldViolation::new(field, description.into().into_text()));
     }
 
     /// Returns `value` if no field was invalid.

@@ -33,7 +33,7 @@ pub(crate) fn line(row: &Row<'_>, field: &'static str) -> Result<String, RowErro
         return Err((field, message!("import.long", TEXT_BYTES_MAX)));
     }
     if text.contains(|it| is_forbidden(it) || it == char::REPLACEMENT_CHARACTER) {
-        return Err((field, message!("import.unreadable").into()));
+        return Err((field, message!("import.unreadable")));
     }
     Ok(text)
 }

@@ -14,7 +14,7 @@ use onsale_domain::rejection::Rejection;
 use onsale_engine::privacy::MasterKeys;
 use onsale_plan::names::{SeatRange, seat_names};
 use onsale_proto::channel::v1::SeatMap;
-use onsale_units::message;
+use onsale_units::{Message, message};
 
 use crate::file::Performance;
 use crate::report::{ImportReport, RowError};
@@ -61,7 +61,7 @@ pub(crate) fn single_seat(seat: SeatRef) -> SeatRun {
     }
 }
 
-pub(crate) fn too_many_error() -> String {
+pub(crate) fn too_many_error() -> Message {
     message!("import.many_places", PLACES_MAX)
 }
 

@@ -14,8 +14,8 @@ use onsale_prices::Currency;
 use onsale_sheets::mapping::{self, Column, IGNORE, Mapping, Mappings, Proposal};
 use onsale_sheets::{Options, Row, Table};
 use onsale_units::currency::signs::is_sign;
-use onsale_units::message;
 use onsale_units::text::fold;
+use onsale_units::{Message, message};
 
 use self::unknown::{Judgement, Unknown};
 use crate::cells::unless_blank;
@@ -108,8 +108,7 @@ impl Columns {
         };
         let layout_in =
             |encoding| Some(layout(source.kind, &headings(&read(Some(encoding)).ok()?)));
-        let table = read(source.mappings.encoding(layout_in))
-            .map_err(|error| Problem::bad_request(error.to_string()))?;
+        let table = read(source.mappings.encoding(layout_in)).map_err(Problem::bad_request)?;
         if table.rows().len() > ROWS_MAX {
             return Err(Problem::bad_request(message!("import.many_rows", ROWS_MAX)));
         }
@@ -407,7 +406,7 @@ impl Columns {
     }
 
     /// Assigns or dismisses the remaining columns where that is safe, and returns notes about them.
-    fn judge_unknown(&mut self, is_known: bool, today: Date) -> Vec<String> {
+    fn judge_unknown(&mut self, is_known: bool, today: Date) -> Vec<Message> {
         let (cells, mut chosen) = (cells_by_column(&self.table), Vec::new());
         let (mut notes, mut left_out) = (Vec::new(), Vec::new());
         let balance = fold(self.heading_of("balance"));

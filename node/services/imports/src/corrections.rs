@@ -69,7 +69,7 @@ pub(crate) fn check(
                     .take(COMPARED_MAX)
                     .any(|it| resembles(it, changed))
             {
-                report.add_row_error(planned.row, (field, message!("import.corrected").into()));
+                report.add_row_error(planned.row, (field, message!("import.corrected")));
             } else {
                 similar.push(planned.row);
             }

@@ -1,6 +1,6 @@
 //! The fields of each kind of import, and the headings by which their columns are recognised.
 
-use onsale_units::message;
+use onsale_units::{Message, message};
 
 use crate::request::ImportKind;
 
@@ -55,7 +55,7 @@ pub(crate) fn for_kind(kind: ImportKind) -> &'static [Field] {
 }
 
 /// Returns an error message if a required field has no column.
-pub(crate) fn missing(kind: ImportKind, has: impl Fn(&str) -> bool) -> Option<&'static str> {
+pub(crate) fn missing(kind: ImportKind, has: impl Fn(&str) -> bool) -> Option<Message> {
     use ImportKind::*;
     Some(match kind {
         HouseSeats if !has("seat") && !has("row") => message!("import.need_seats"),

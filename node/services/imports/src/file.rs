@@ -92,7 +92,7 @@ impl File {
         match kind {
             ImportKind::SeasonTickets | ImportKind::HouseSeats if !is_dated => file.select(now)?,
             ImportKind::Orders | ImportKind::Guests if !is_dated && file.performances.len() > 1 => {
-                file.report.notes.push(message!("import.undated").into());
+                file.report.notes.push(message!("import.undated"));
             }
             _ => {}
         }

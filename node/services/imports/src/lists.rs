@@ -14,7 +14,7 @@ use onsale_domain::{Purpose, Sale};
 use onsale_plan::seat_list::{COLUMNS, Line, to_plan};
 use onsale_sheets::Row;
 use onsale_sheets::mapping::Mappings;
-use onsale_units::message;
+use onsale_units::{Message, message};
 
 use crate::cells;
 use crate::changes::{
@@ -93,7 +93,7 @@ pub fn promo_codes(mut file: File, sale: &Sale) -> (ImportReport, Option<Target>
         .rows()
         .filter(|(row, _)| !unusable.contains(&row.number))
     {
-        let mut fail = |error: &str| {
+        let mut fail = |error: Message| {
             let message = message!("import.code", row.text("code"), error);
             report.add_row_error(row.number, ("code", message))
         };
@@ -102,7 +102,7 @@ pub fn promo_codes(mut file: File, sale: &Sale) -> (ImportReport, Option<Target>
             Some(Ok((key, spelling))) if !codes.contains_key(&key) => {
                 _ = codes.insert(key, spelling)
             }
-            Some(Err(error)) => fail(&error),
+            Some(Err(error)) => fail(error.into()),
             _ => skipped.push(row.number),
         }
     }
@@ -233,10 +233,10 @@ pub(crate) fn house_seats(
                         seats
                     }
                     Selection::Standing(_) => {
-                        return Err(("section", message!("import.standing").into()));
+                        return Err(("section", message!("import.standing")));
                     }
                     Selection::Unspecified(_) => {
-                        return Err(("seat", message!("import.no_seat").into()));
+                        return Err(("seat", message!("import.no_seat")));
                     }
                 };
                 count += seats.len();
@@ -358,8 +358,7 @@ pub(crate) fn vouchers(
             } else {
                 cells::amount(&row, "balance", &currency)?
             };
-            let amount =
-                balance.ok_or_else(|| ("balance", message!("import.balance").to_owned()))?;
+            let amount = balance.ok_or_else(|| ("balance", message!("import.balance")))?;
             if amount == 0 {
                 spent_rows.push(row.number);
                 return Ok(());
@@ -377,7 +376,7 @@ pub(crate) fn vouchers(
             }
             let is_card = file.issued_cards.contains(&card_key(code));
             if is_card && file.card_issuer.is_none() && !sale.is_voucher_issued(key) {
-                return Err(("code", message!("import.gift_card").into()));
+                return Err(("code", message!("import.gift_card")));
             }
             if is_card || sale.is_voucher_issued(key) {
                 report.existing += 1;

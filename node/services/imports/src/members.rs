@@ -255,7 +255,7 @@ impl Reader<'_> {
         let last = last.unwrap_or(default.last);
         let first = first.unwrap_or(default.first.min(last));
         if first > last {
-            return Err(("valid_until", message!("members.period").into()));
+            return Err(("valid_until", message!("members.period")));
         }
         Ok(Period { first, last })
     }
@@ -320,7 +320,7 @@ impl Reader<'_> {
         }
 
         if person.name.is_empty() && person.mail.is_empty() {
-            return Err(("name", message!("import.name").into()));
+            return Err(("name", message!("import.name")));
         }
         if person.mail.is_empty() {
             self.without_email.push(row.number);
@@ -369,7 +369,7 @@ impl Reader<'_> {
         }
         let key = barcode_key(text);
         if self.event.sale.imported_ticket(key).is_some() {
-            return Err(("barcode", message!("import.barcode_owner").into()));
+            return Err(("barcode", message!("import.barcode_owner")));
         }
         self.check_unique(row, format!("barcode {key}"))
             .map(|()| key)

@@ -146,7 +146,7 @@ pub(crate) fn read(
     report.skip_rows("import.no_admission", &reader.no_admission);
     report.note_rows("import.other_email", &reader.other_email);
     if file.columns.table.has("row_total") && !file.columns.table.has("price") {
-        report.notes.push(message!("import.divided").into());
+        report.notes.push(message!("import.divided"));
     }
     report.note_rows("import.still_valid", &reader.void_but_valid);
     report.note_rows("import.unpriced", &reader.unpriced);
@@ -235,7 +235,7 @@ impl<'a> Reader<'a> {
             })?;
             let places = self.places(row, *event_id, quantity)?;
             if barcode != 0 && places.len() > 1 {
-                return Err(("barcode", message!("import.one_person").into()));
+                return Err(("barcode", message!("import.one_person")));
             }
             let tickets = (1..=places.len()).rev().zip(places).map(|(left, place)| {
                 let price = if total.is_some() {
@@ -265,7 +265,7 @@ impl<'a> Reader<'a> {
         let reference = cells::code(row, "order")?;
         let identity = match tickets_by_event[0][0].place {
             _ if is_guest && contact.name.is_empty() => {
-                return Err(("name", message!("import.name").into()));
+                return Err(("name", message!("import.name")));
             }
             _ if is_guest => format!(
                 "guest {} {}",
@@ -281,7 +281,7 @@ impl<'a> Reader<'a> {
                 let name = fold(&cells::identifying_name(row)?);
                 format!("seat {} {} {name}", seat.section, seat.seat)
             }
-            _ => return Err(("order", message!("import.identity").into())),
+            _ => return Err(("order", message!("import.identity"))),
         };
         let reference = match reference {
             _ if is_guest => GUEST_LIST,
@@ -337,7 +337,7 @@ impl<'a> Reader<'a> {
                 vec![Place::BestIn(section); quantity.unwrap_or(1)]
             }
             Selection::Unspecified(_) | Selection::WholeRow(_) => {
-                return Err(("seat", message!("import.no_seat").into()));
+                return Err(("seat", message!("import.no_seat")));
             }
             Selection::Seats(seats) => {
                 if let Some(other) = seats
@@ -472,7 +472,7 @@ impl<'a> Reader<'a> {
                 && season.is_none_or(|it| it.standing != SeasonStatus::Sold || !it.is_idle())
         };
         let is_final = draft.event_ids.iter().any(takes_no_parts);
-        let differs = |row| (row, ("", message!("import.differs").to_owned()));
+        let differs = |row| (row, ("", message!("import.differs")));
         for (event_id, tickets) in draft.event_ids.iter().zip(&draft.tickets_by_event) {
             let sale = &self.event(*event_id).sale;
             let exists = is_final || has_order(event_id);
@@ -480,7 +480,7 @@ impl<'a> Reader<'a> {
                 let earlier = sale.imported_ticket(ticket.imported.barcode);
                 match earlier.and_then(|number| sale.nth_order(number.order)) {
                     Some(owner) if owner != id => {
-                        let message = message!("import.barcode_owner").into();
+                        let message = message!("import.barcode_owner");
                         return Err((ticket.row, ("barcode", message)));
                     }
                     Some(_) if self.has_moved(*event_id, ticket) => {

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use onsale_api::problem::Problem;
 use onsale_sheets::mapping::Proposal;
 use onsale_sheets::{Row, Table};
-use onsale_units::message;
+use onsale_units::{Message, message};
 use schemars::JsonSchema;
 use serde::Serialize;
 
@@ -53,7 +53,7 @@ pub struct ImportReport {
     /// The first 1,000 errors, at most one for each row.
     pub errors: Vec<ImportError>,
     /// What was skipped or assumed.
-    pub notes: Vec<String>,
+    pub notes: Vec<Message>,
     /// For a seat list without errors: the seating plan in pretix's format.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub plan: Option<serde_json::Value>,
@@ -97,11 +97,11 @@ pub struct ImportError {
     pub row: u32,
     /// Empty if the error concerns the whole row.
     pub field: String,
-    pub message: String,
+    pub message: Message,
 }
 
 /// A field's name and an error message. The name is empty if the error concerns the whole row.
-pub(crate) type RowError = (&'static str, String);
+pub(crate) type RowError = (&'static str, Message);
 
 impl ImportReport {
     pub(crate) fn from_table(table: &Table, fields: &[Field]) -> ImportReport {
@@ -160,8 +160,8 @@ impl ImportReport {
     }
 
     /// Adds an error about the whole file.
-    pub(crate) fn add_file_error(&mut self, message: impl Into<String>) {
-        self.add_row_error(0, ("", message.into()));
+    pub(crate) fn add_file_error(&mut self, message: Message) {
+        self.add_row_error(0, ("", message));
     }
 
     pub(crate) fn has_file_error(&self) -> bool {
@@ -204,7 +204,8 @@ impl ImportReport {
             } else {
                 String::new()
             };
-            self.notes.push(message!(message_id, first + &more));
+            self.notes
+                .push(message!(message_id, format!("{first}{more}")));
         }
     }
 
@@ -220,12 +221,12 @@ impl ImportReport {
         let Some(ImportError { row, message, .. }) = self.errors.first() else {
             return Ok(());
         };
-        let prefix = if *row == 0 {
-            String::new()
-        } else {
-            format!("row {row}: ")
+        let detail = match row {
+            0 => message.clone().prefixed("nothing was imported"),
+            _ => message
+                .clone()
+                .prefixed(format_args!("nothing was imported: row {row}")),
         };
-        let detail = format!("nothing was imported: {prefix}{message}");
         Err(Problem::bad_request(detail).with("errors", self.error_count))
     }
 }

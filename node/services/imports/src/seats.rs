@@ -164,7 +164,7 @@ impl SeatIndex {
         // An empty seat cell selects a whole row, or leaves the seats unspecified.
         match texts {
             ["", "", ""] if self.seats[WITHOUT_SECTION].is_empty() => {
-                return Err(("section", message!("import.areas").into()));
+                return Err(("section", message!("import.areas")));
             }
             [_, "", ""] => return Ok(Selection::Unspecified(section.copied())),
             [_, _, ""] => {

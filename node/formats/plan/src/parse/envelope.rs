@@ -38,7 +38,8 @@ pub(super) fn extract(bytes: &[u8]) -> Result<Option<EmbeddedPlan<'_>>, PlanErro
             what: format!(
                 "the file contains {} plans: save the one you want in a file of its own",
                 plans.len()
-            ),
+            )
+            .into(),
         });
     }
     // Some programs store the plan as a JSON string, either in `layout` or as the whole file.

@@ -1,6 +1,6 @@
 //! Reads the cells of one line of a seat list.
 
-use onsale_units::message;
+use onsale_units::{Message, message};
 
 use super::Line;
 use crate::convention::{SeatFlags, mentions_wheelchair};
@@ -21,7 +21,7 @@ const CHARS_MAX: usize = 80;
 const RANGE_MAX: u32 = 1_000;
 
 /// A column index, and the error message for its cell.
-pub type CellError = (usize, String);
+pub type CellError = (usize, Message);
 
 #[derive(Default)]
 pub struct Entry {
@@ -73,9 +73,9 @@ pub fn read(line: &Line, previous: &mut Previous) -> Result<Entry, CellError> {
     // A line without a seat is a standing area, which needs a capacity and has no row.
     if seat.is_empty() {
         if places.is_empty() || !row.is_empty() {
-            return Err((SEAT, message!("plan.seat").into()));
+            return Err((SEAT, message!("plan.seat")));
         }
-        let error = || (PLACES, message!("plan.capacity").into());
+        let error = || (PLACES, message!("plan.capacity"));
         return Ok(Entry {
             places: Some(capacity(&places).ok_or_else(error)?),
             ..entry
@@ -89,7 +89,7 @@ pub fn read(line: &Line, previous: &mut Previous) -> Result<Entry, CellError> {
     }
     // Reject a range of rows, such as `A-C` with the seats `1-4`. Each line describes one row.
     if matches!(row.as_bytes(), [b'A'..=b'Z', b'-', b'A'..=b'Z']) && seat.contains(['-', '–']) {
-        return Err((ROW, message!("plan.rows").into()));
+        return Err((ROW, message!("plan.rows")));
     }
     if !row.is_empty() {
         previous.row.clone_from(&row);
@@ -103,7 +103,7 @@ pub fn read(line: &Line, previous: &mut Previous) -> Result<Entry, CellError> {
     let (seats, position) = (expand_seats(&seat, &row)?, position(&x, &y)?);
     // Several seats cannot share one position or ID.
     if seats.len() > 1 && (position.is_some() || !entry.id.is_empty()) {
-        return Err((SEAT, message!("plan.shared").into()));
+        return Err((SEAT, message!("plan.shared")));
     }
     let row = if row.is_empty() { "1".into() } else { row };
     Ok(Entry {
@@ -196,7 +196,7 @@ fn position(x: &str, y: &str) -> Result<Option<Point>, CellError> {
     let read = |column: usize, text: &str| {
         let number = text.replace(',', ".").parse::<f64>().ok();
         let number = number.filter(|number| number.abs() <= 1e6);
-        number.ok_or_else(|| (column, message!("plan.xy").to_owned()))
+        number.ok_or_else(|| (column, message!("plan.xy")))
     };
     Ok(Some(Point::new(read(X, x)?, read(X + 1, y)?)))
 }

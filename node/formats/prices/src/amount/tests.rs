@@ -3,7 +3,7 @@
 use super::*;
 
 fn parse(code: &str, text: &str) -> Result<i64, String> {
-    amount(text, &Currency::from_code(code).unwrap())
+    amount(text, &Currency::from_code(code).unwrap()).map_err(|it| it.into_text())
 }
 
 #[test]

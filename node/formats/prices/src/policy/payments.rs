@@ -3,12 +3,12 @@
 use std::sync::Arc;
 
 use onsale_domain::policy::{BankAccount, BankTransferPolicy, SLOW_PAYMENT_MAX_MS};
-use onsale_units::message;
+use onsale_units::{Message, message};
 
 use super::Parser;
 use crate::fields::{Fields, Value};
 
-type Checked = Result<String, &'static str>;
+type Checked = Result<String, Message>;
 
 impl Parser<'_> {
     pub(super) fn slow_payments(&mut self, fields: &mut Fields<'_, '_>) -> Option<u64> {
@@ -52,7 +52,7 @@ impl Parser<'_> {
                 && text.contains(char::is_alphabetic);
             is_valid
                 .then_some(text)
-                .ok_or(message!("payments.descriptor"))
+                .ok_or_else(|| message!("payments.descriptor"))
         })
     }
 
@@ -86,7 +86,8 @@ impl Parser<'_> {
 
 fn name(text: String) -> Checked {
     let fits = text.chars().count() <= 70;
-    fits.then_some(text).ok_or(message!("payments.name"))
+    fits.then_some(text)
+        .ok_or_else(|| message!("payments.name"))
 }
 
 fn compact(text: &str) -> String {
@@ -107,12 +108,14 @@ fn iban(text: String) -> Checked {
     };
     is_valid
         .then(|| text.to_owned())
-        .ok_or(message!("payments.iban"))
+        .ok_or_else(|| message!("payments.iban"))
 }
 
 fn bic(text: String) -> Checked {
     let text = compact(&text);
     let is_valid =
         matches!(text.len(), 8 | 11) && text.bytes().all(|it| it.is_ascii_alphanumeric());
-    is_valid.then_some(text).ok_or(message!("payments.bic"))
+    is_valid
+        .then_some(text)
+        .ok_or_else(|| message!("payments.bic"))
 }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use onsale_units::Message;
 use serde::{Deserialize, Serialize};
 
 use super::wire::Transport;
@@ -242,7 +243,7 @@ impl AccountConfig {
         &self,
         context: AccountContext,
         read: &dyn Fn(&Path) -> Result<String, String>,
-    ) -> Result<Arc<dyn Account>, String> {
+    ) -> Result<Arc<dyn Account>, Message> {
         let signer = |file: &Path| signer(file, &read(file)?);
         let public_key = |file: &Path| public_key(file, read(file)?);
         let base = |api: String| api.trim_end_matches('/').to_owned();
@@ -314,7 +315,7 @@ impl AccountConfig {
                 api_v3_key,
                 keys: (wechatpay_keys.into_iter())
                     .map(|(serial, file)| Ok((serial, public_key(&file)?)))
-                    .collect::<Result<_, String>>()?,
+                    .collect::<Result<_, Message>>()?,
             }),
             Self::Unionpay {
                 api,
@@ -370,15 +371,15 @@ pub fn read_key_file(file: &Path) -> Result<String, String> {
         .map_err(|error| format!("{}: {error}", file.display()))
 }
 
-fn signer(file: &Path, pem: &str) -> Result<Signer, String> {
+fn signer(file: &Path, pem: &str) -> Result<Signer, Message> {
     let reason = onsale_units::message!("accounts.private");
-    Signer::read(pem).map_err(|_| format!("{}: {reason}", file.display()))
+    Signer::read(pem).map_err(|_| reason.prefixed(file.display()))
 }
 
-fn public_key(file: &Path, pem: String) -> Result<String, String> {
+fn public_key(file: &Path, pem: String) -> Result<String, Message> {
     let reason = onsale_units::message!("accounts.public");
     let pem = Some(pem).filter(|pem| is_rsa_key(pem));
-    pem.ok_or_else(|| format!("{}: {reason}", file.display()))
+    pem.ok_or_else(|| reason.prefixed(file.display()))
 }
 
 #[cfg(test)]

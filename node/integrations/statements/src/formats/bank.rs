@@ -9,7 +9,7 @@ mod words;
 
 use std::io::{self, BufRead};
 
-use onsale_units::message;
+use onsale_units::{Message, message};
 
 use self::balances::Balances;
 use self::cells::Reader;
@@ -48,26 +48,30 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
     let mut table = Table::new(text, sample.delimiter, sample.width());
     while let Some(record) = table.next_record()? {
         context.line = record.line;
-        let outcome = record.cells.map(unwrapped).and_then(|row| {
-            let is_header = !sample.header.is_empty() && row.starts_with(&sample.header);
-            let outcome = if row.iter().all(String::is_empty)
-                || (is_header && record.line == sample.first_line)
-            {
-                Ok(None)
-            } else if is_header {
-                Ok(Some(Skip::Remark))
-            } else if record.line < sample.first_line && !bank.has_date_and_amount(&row) {
-                Ok(Some(
-                    bank.read_balance(&row, record.line).unwrap_or(Skip::Remark),
-                ))
-            } else {
-                bank.read_row(&row, context)
-            };
-            if matches!(outcome, Ok(Some(Skip::Remark))) {
-                bank.read_remark(&row, &sample, record.line);
-            }
-            outcome
-        });
+        let outcome = record
+            .cells
+            .map(unwrapped)
+            .map_err(Message::from)
+            .and_then(|row| {
+                let is_header = !sample.header.is_empty() && row.starts_with(&sample.header);
+                let outcome = if row.iter().all(String::is_empty)
+                    || (is_header && record.line == sample.first_line)
+                {
+                    Ok(None)
+                } else if is_header {
+                    Ok(Some(Skip::Remark))
+                } else if record.line < sample.first_line && !bank.has_date_and_amount(&row) {
+                    Ok(Some(
+                        bank.read_balance(&row, record.line).unwrap_or(Skip::Remark),
+                    ))
+                } else {
+                    bank.read_row(&row, context)
+                };
+                if matches!(outcome, Ok(Some(Skip::Remark))) {
+                    bank.read_remark(&row, &sample, record.line);
+                }
+                outcome
+            });
         match outcome {
             Ok(None) => {}
             Ok(Some(reason)) => context.skip(reason),
@@ -149,7 +153,7 @@ impl Bank {
         &mut self,
         row: &[String],
         context: &mut Context<'_>,
-    ) -> Result<Option<Skip>, String> {
+    ) -> Result<Option<Skip>, Message> {
         if let Some(reason) = self.read_balance(row, context.line) {
             self.close_booking(context);
             return Ok(Some(reason));
@@ -183,14 +187,14 @@ impl Bank {
         self.read_booking(row, context.line)
     }
 
-    fn read_booking(&mut self, row: &[String], line: u64) -> Result<Option<Skip>, String> {
+    fn read_booking(&mut self, row: &[String], line: u64) -> Result<Option<Skip>, Message> {
         if self.is_pending_block {
             return Ok(Some(Skip::NotBooked));
         }
         if let Some(header) = self.other_header {
             return Err(format!(
                 "line {header} starts a table with other columns. Save each table as a separate file"
-            ));
+            ).into());
         }
         self.reader.observe(row);
         let status = self.reader.status(row)?;
@@ -337,7 +341,7 @@ impl Bank {
         }
     }
 
-    fn notes(&self) -> Vec<String> {
+    fn notes(&self) -> Vec<Message> {
         let (columns, proposal) = (&self.reader.columns, &self.reader.proposal);
         let unknown = columns.each(&[Other]).filter(|at| {
             let (column, shown) = (&columns.all[*at], &proposal.columns[*at]);
@@ -353,7 +357,7 @@ impl Bank {
                 .as_ref()
                 .map(|currency| message!("statement.currency", currency)),
             (columns.lacks_direction() && proposal.is_complete())
-                .then(|| message!("statement.unsigned").into()),
+                .then(|| message!("statement.unsigned")),
         ];
         notes.into_iter().flatten().collect()
     }

@@ -337,7 +337,7 @@ pub fn result(answer: Answer, detail: Option<AnswerDetail>, page: Option<&Page>)
             },
             rejection,
         } => Outcome::Rejected(SessionRejected {
-            message: rejection::explanation(rejection).into_owned(),
+            message: rejection::explanation(rejection).into_text(),
             retry_after_ms: 0,
             reason: rejection::reason(rejection).into(),
             retry: rejection::retry_name(rejection.retry()).into(),

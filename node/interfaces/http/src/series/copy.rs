@@ -14,6 +14,7 @@ use onsale_api::series::PerformanceOutcome::{self, Created, Skipped, Unchanged};
 use onsale_api::series::{CopiedEvent, CopyEvent, PerformanceResult, Repetition, SeriesResult};
 use onsale_api::timestamp;
 use onsale_domain::ids::IdempotencyKey;
+use onsale_units::Message;
 use serde::Serialize;
 use serde_json::{Value, json};
 use tokio::time::Instant;
@@ -75,7 +76,7 @@ impl Job {
                         .created_event_start_ms(member.sale_id)
                         .filter(|at_ms| ![0, start_ms].contains(at_ms));
                     row.notes.extend(moved.map(|at_ms| {
-                        format!("it has moved to {}", original.zone.format_time(at_ms))
+                        format!("it has moved to {}", original.zone.format_time(at_ms)).into()
                     }));
                 }
                 Ok(None) if start_ms < admin.now_ms() as i64 => {
@@ -113,7 +114,7 @@ impl Job {
         start_ms: i64,
         fixed_sale_dates: bool,
         created_event_id: &mut Option<u64>,
-    ) -> Answer<(PerformanceOutcome, Vec<String>)> {
+    ) -> Answer<(PerformanceOutcome, Vec<Message>)> {
         let admin = &self.app.admin;
         let member = admin
             .plan_performance(&self.caller, original, start_ms, self.app.make_key())
@@ -181,7 +182,7 @@ impl Job {
         start_ms: i64,
         fixed_sale_dates: bool,
         key: IdempotencyKey,
-    ) -> Answer<Vec<String>> {
+    ) -> Answer<Vec<Message>> {
         let (admin, next_key) = (&self.app.admin, step_keys(key));
         let (prices_key, policy_key, mut notes) = (next_key(), next_key(), Vec::new());
         admin.copy_settings(source, event_id, next_key).await?;

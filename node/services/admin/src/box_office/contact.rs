@@ -272,15 +272,15 @@ pub(crate) fn clean_field(field: &str, input: &str) -> Result<String, Problem> {
     let (text, max) = (lines.join("\n"), onsale_domain::after_sale::TEXT_MAX);
     if text.len() > max {
         let reason = message!("order.bytes", max);
-        return Err(Problem::bad_request(format!("{field}: {reason}")));
+        return Err(Problem::bad_request(reason.prefixed(field)));
     }
     Ok(text)
 }
 
 pub(crate) fn check_addresses(person: &Person) -> Result<(), Problem> {
     match person.errors().into_iter().next() {
-        Some(("mail", reason)) => Err(Problem::bad_request(format!("email: {reason}"))),
-        Some((field, reason)) => Err(Problem::bad_request(format!("{field}: {reason}"))),
+        Some(("mail", reason)) => Err(Problem::bad_request(reason.prefixed("email"))),
+        Some((field, reason)) => Err(Problem::bad_request(reason.prefixed(field))),
         None => Ok(()),
     }
 }

@@ -233,7 +233,7 @@ fn find_exact(sale: &Sale, event_id: u64, text: &str, now_ms: u64) -> Option<Tic
 
 pub async fn search(admin: &Admin, event_id: u64, query: String) -> Answer<DoorMatches> {
     if query.len() > QUERY_BYTES_MAX {
-        let reason = format!("q: {}", onsale_units::message!("input.bytes", "1,000"));
+        let reason = onsale_units::message!("input.bytes", "1,000").prefixed("q");
         return Err(Problem::bad_request(reason).into());
     }
     let (replica, matcher) = (admin.fresh_replica(event_id).await?, Search::new(&query));

@@ -10,6 +10,7 @@ use onsale_domain::rejection::Rejection;
 use onsale_domain::sale::PriceWithList;
 use onsale_domain::{Sale, Ticket};
 use onsale_tickets::{Claim, EventKey, TicketId, VerifiedCode};
+use onsale_units::Message;
 
 use crate::Admin;
 use crate::refusals::internal;
@@ -64,7 +65,7 @@ impl Admin {
         });
         Ok(responses::TicketCheck {
             is_good: true,
-            why: String::new(),
+            why: Message::default(),
             number: TicketId::short(payload.ticket.number),
             typed_number: TicketId::current_number(
                 event_id,
@@ -117,32 +118,31 @@ impl Admin {
 }
 
 /// Returns a barcode's ticket, or the reason why it is not valid.
-fn verify(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<ValidTicket, String> {
+fn verify(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<ValidTicket, Message> {
     let unsigned = Claim::unsigned_in(sale, code);
     let payload = match &unsigned {
         Some(Claim::Code(payload)) => *payload,
-        Some(_) => return Err(onsale_units::message!("order.gone").to_owned()),
+        Some(_) => return Err(onsale_units::message!("order.gone")),
         None => {
             let secret = sale.ticket_secret().ok_or("the event has no tickets yet")?;
             let payload = EventKey::new(event_id, secret).verify(code, now_ms);
-            payload.map_err(|error| error.to_string())?
+            payload?
         }
     };
     let ticket = sale.ticket(payload.ticket.number);
-    let ticket =
-        ticket.map_err(|reason| onsale_api::rejection::explanation(reason).into_owned())?;
+    let ticket = ticket.map_err(onsale_api::rejection::explanation)?;
     let current = TicketId::from(&ticket);
     if current != payload.ticket {
         let reissued = "the ticket was reissued, so this code is no longer valid";
         let order_lost = "the ticket's order no longer has this number: it was lost in a restore, or a test sale was reset";
         let is_same_order = current.fingerprint == payload.ticket.fingerprint;
-        return Err(if is_same_order { reissued } else { order_lost }.to_owned());
+        return Err(if is_same_order { reissued } else { order_lost }.into());
     }
     if !payload.is_rotating && sale.is_rotating_only(ticket.order) {
-        return Err("only the ticket's rotating code is valid".to_owned());
+        return Err("only the ticket's rotating code is valid".into());
     }
     if let Some(reason) = sale.entry_block_reason(&ticket) {
-        return Err(format!("the ticket is {}", reason.name()));
+        return Err(format!("the ticket is {}", reason.name()).into());
     }
     Ok(ValidTicket {
         number_generation: sale.number_generation(ticket.number),

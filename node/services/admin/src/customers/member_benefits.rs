@@ -15,7 +15,7 @@ use onsale_domain::rejection::Rejection;
 use onsale_domain::vault::DisclosureKind;
 use onsale_engine::offer::Offer;
 use onsale_tickets::{TicketId, Verdict};
-use onsale_units::message;
+use onsale_units::{Message, message};
 
 use super::unavailable;
 use crate::{Admin, seller};
@@ -302,7 +302,7 @@ fn is_general_gate(sale: &onsale_domain::Sale, gate: &str) -> bool {
         })
 }
 
-fn void_card(reason: Reason) -> &'static str {
+fn void_card(reason: Reason) -> Message {
     if reason == Reason::Revoked {
         message!("members.replaced")
     } else {

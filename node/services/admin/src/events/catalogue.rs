@@ -36,9 +36,9 @@ impl Admin {
             Viewer::default(),
             |event| caller.can_access(&event.organiser),
         );
-        let found = found.await.map_err(|InvalidField(field, reason)| {
-            Problem::bad_request(format!("{field}: {reason}"))
-        })?;
+        let found = found
+            .await
+            .map_err(|InvalidField(field, reason)| Problem::bad_request(reason.prefixed(field)))?;
         Ok(CataloguePage {
             events: found.events.into_iter().map(Into::into).collect(),
             next_page: Some(found.next_page_token).filter(|token| !token.is_empty()),

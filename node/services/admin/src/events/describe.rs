@@ -117,12 +117,15 @@ impl Admin {
         let reason = if frozen.is_some() {
             "cannot delete the event: its sale is frozen. Unfreeze it with `onsale ctl \
              events release`"
+                .into()
         } else if orders > 0 {
             "cannot delete the event: it has orders. To end its sale, use `onsale ctl \
              events close`"
+                .into()
         } else if phase == "open" || phase == "paused" {
             "cannot delete the event: it is on sale. Close it first with `onsale ctl events \
              close`"
+                .into()
         } else if self
             .query(event_id, |sale, _| {
                 matches!(sale.phase(), Phase::Open | Phase::Paused)
@@ -131,13 +134,13 @@ impl Admin {
         {
             // The summary's phase accounts for the sales window, but the stored phase does not.
             "cannot delete the event: only its sales window keeps it off sale. Close it first with `onsale ctl events \
-             close`"
+             close`".into()
         } else if self.query(event_id, is_busy).await? {
-            "cannot delete the event yet: it has unfinished work with another event or its organiser. Try again shortly"
+            "cannot delete the event yet: it has unfinished work with another event or its organiser. Try again shortly".into()
         } else if holds == 0 {
             "cannot delete the event: buyers still have money at a payment provider or on \
              vouchers, or its ledger has a balance or a closed period. See `onsale ctl payments list` and \
-             `onsale ctl money balances`"
+             `onsale ctl money balances`".into()
         } else {
             onsale_units::message!("event.holds")
         };

@@ -22,7 +22,6 @@ use onsale_imports::{
     Changes, Event, File, ImportKind, ImportQuery, ImportReport, Performance, SeatListQuery, Seller,
 };
 use onsale_sheets::mapping::Mappings;
-use onsale_units::message::Collector;
 
 use crate::refusals::{internal, map_change_failed};
 use crate::{Admin, shop};
@@ -375,10 +374,10 @@ impl Admin {
             event_ids.push(event_id);
         }
         // A separate task continues even if the request times out.
-        let committing = tokio::spawn(Collector::current().scope(async move {
+        let committing = tokio::spawn(async move {
             let events = OtherEvents::through(&access);
             changes.submit(&events, id).await
-        }));
+        });
         let result = committing.await.map_err(|_| Problem::unknown_outcome())?;
         // Wait until each local replica has recorded the import's outcome, so that the caller's next read sees it.
         let mut is_committed = None;

@@ -16,6 +16,7 @@ use onsale_domain::policy::Policy;
 use onsale_domain::price::List;
 use onsale_prices::policy::PolicyContext;
 use onsale_proto::channel::v1::SeatMap;
+use onsale_units::Message;
 
 use crate::Admin;
 use crate::events::prices::reject_redacted;
@@ -94,7 +95,7 @@ impl Admin {
         map: &SeatMap,
         list: Option<&List>,
         source: String,
-    ) -> Answer<(Arc<Policy>, EventOptions, Vec<String>)> {
+    ) -> Answer<(Arc<Policy>, EventOptions, Vec<Message>)> {
         let event_id = replica.id().0;
         let event = self.event_entry(event_id)?;
         let before = self
@@ -104,8 +105,8 @@ impl Admin {
         let starts = onsale_plan::slots::starts(map);
         let parse = move || onsale_prices::policy::read(&source, &names, &starts, timestamp::parse);
         let parsed = self.parse(event_id, parse).await?;
-        let (mut policy, options, warnings) = parsed
-            .map_err(|errors| Problem::bad_request(errors.to_string().replace('\n', "; ")))?;
+        let (mut policy, options, warnings) =
+            parsed.map_err(|errors| Problem::bad_request(errors.join("; ")))?;
         // A policy that already has such an account can still be edited.
         let qr_iban = crate::money::bank_transfers::qr_iban_problem(&policy);
         if let Some(problem) = &qr_iban
@@ -125,7 +126,9 @@ impl Admin {
         if let Some(funding) = self.funding(caller, event_id).await? {
             funding.check_policy(&policy)?;
         }
-        let warnings = warnings.iter().map(|warning| format!("policy, {warning}"));
+        let warnings = warnings
+            .iter()
+            .map(|warning| Message::quoting(format!("policy, {warning}"), warning.ids()));
         let warnings = warnings.chain(no_email.filter(|_| has_default));
         Ok((policy, options, warnings.chain(qr_iban).collect()))
     }

@@ -6,8 +6,16 @@ use onsale_api::price_list;
 use onsale_api::price_preview::{self, Question, Report};
 use onsale_api::problem::Problem;
 use onsale_prices::{PriceList, Quote};
+use onsale_units::Message;
 
 use crate::Admin;
+
+fn invalid_question(error: anyhow::Error) -> Problem {
+    match error.downcast() {
+        Ok(onsale_prices::QuoteError(detail)) => Problem::bad_request(detail),
+        Err(other) => Problem::bad_request(other.to_string()),
+    }
+}
 
 impl Admin {
     /// Checks a price list on its own, or against an event's seating plan.
@@ -33,7 +41,7 @@ impl Admin {
     ) -> Answer<Quote> {
         let list = self.parse_price_list(caller, file).await?;
         let quote = price_preview::explain(&list, question, self.now_ms() as i64);
-        Ok(quote.map_err(|error| Problem::bad_request(error.to_string()))?)
+        Ok(quote.map_err(invalid_question)?)
     }
 
     /// Prices an order as a hold would be priced if the event had this list.
@@ -55,7 +63,7 @@ impl Admin {
             })
         };
         let preview = self.parse(event_id, prepare).await?;
-        let preview = preview.map_err(|error| Problem::bad_request(error.to_string()))?;
+        let preview = preview.map_err(invalid_question)?;
         let quote = self
             .read(&handle, move |sale, _| preview.quote(Some(sale)))
             .await?;
@@ -67,7 +75,7 @@ impl Admin {
         &self,
         event_id: u64,
         source: String,
-    ) -> Answer<Vec<String>> {
+    ) -> Answer<Vec<Message>> {
         let map = self.read_layout(event_id).await?.map;
         let starts_at_ms = self.event_entry(event_id)?.starts_at_ms;
         let check = move || {

@@ -21,6 +21,7 @@ use onsale_domain::{PriceList, Sale};
 use onsale_engine::shared_codes::allowances;
 use onsale_reports::Table;
 use onsale_reports::promo_codes::{COLUMNS, CodeReport};
+use onsale_units::Message;
 use onsale_units::text::{find, fold};
 use tokio::sync::OwnedMutexGuard;
 
@@ -316,6 +317,6 @@ fn describe(target: &Target) -> String {
     format!("the {} {:?}", noun(target.kind), target.id)
 }
 
-fn conflict(reason: String) -> Problem {
+fn conflict(reason: impl Into<Message>) -> Problem {
     Problem::new(Reason::Conflict, reason).permanent()
 }

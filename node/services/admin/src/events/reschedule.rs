@@ -20,6 +20,7 @@ use onsale_domain::policy::Policy;
 use onsale_domain::rejection::Rejection;
 use onsale_prices::policy::missed_rules;
 use onsale_proto::log::v1::Rescheduling;
+use onsale_units::Message;
 use onsale_units::text::same_in_order;
 
 use crate::Admin;
@@ -161,18 +162,20 @@ impl Admin {
             && !same_in_order(&old.venue, &new.venue);
         if has_new_venue && change.details.address.is_none() && !old.details.address.is_empty() {
             new.details.address.clear();
-            warnings.push(format!(
-                "the old venue's address, {:?}, was removed. Set the new one",
-                old.details.address
-            ));
+            warnings.push(
+                format!(
+                    "the old venue's address, {:?}, was removed. Set the new one",
+                    old.details.address
+                )
+                .into(),
+            );
         }
         if new.starts_at_ms == old.starts_at_ms {
             let [old_text, new_text] =
                 [&self.zone(event_id), &zone].map(|zone| zone.format_time(new.starts_at_ms));
             if old_text != new_text && starts_at_ms > 0 {
                 warnings.push(format!(
-                    "the event has not moved, but its start now reads {new_text} instead of {old_text}"
-                ));
+                    "the event has not moved, but its start now reads {new_text} instead of {old_text}").into());
             }
         } else if policy.entry == sale.policy.entry
             && entry_rules
@@ -318,7 +321,7 @@ impl Admin {
         Ok(Some(until_ms as u64))
     }
 
-    async fn change_warnings(&self, event_id: u64, notifies: bool) -> Answer<Vec<String>> {
+    async fn change_warnings(&self, event_id: u64, notifies: bool) -> Answer<Vec<Message>> {
         let mut warnings = self.file_warnings(event_id).await?;
         if notifies {
             warnings.extend(self.silence_warning(event_id).await?);
@@ -327,14 +330,14 @@ impl Admin {
     }
 
     /// Returns a warning if no message would reach the event's buyers.
-    pub(super) async fn silence_warning(&self, event_id: u64) -> Answer<Option<String>> {
+    pub(super) async fn silence_warning(&self, event_id: u64) -> Answer<Option<Message>> {
         // The sale keeps one outbox position for each destination of its messages.
         let destinations = self
             .query(event_id, |sale, _| sale.after_sale_header().positions.len())
             .await?;
         let can_send = !self.parts.settings.destinations.is_empty()
             || self.sends_email(&self.event_entry(event_id)?.organiser);
-        Ok((destinations == 0 || !can_send).then(|| onsale_units::message!("move.silent").into()))
+        Ok((destinations == 0 || !can_send).then(|| onsale_units::message!("move.silent")))
     }
 }
 

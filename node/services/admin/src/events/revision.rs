@@ -99,8 +99,7 @@ impl Admin {
         );
         let merge = move || {
             let merged = onsale_plan::revision::merge(&current, &venue, wanted, &hints);
-            let mut merged =
-                merged.map_err(|error| Problem::new(Reason::InvalidPlan, error.to_string()))?;
+            let mut merged = merged.map_err(|error| Problem::new(Reason::InvalidPlan, error))?;
             let changed = merged.seat_map != *current;
             let report = Revised {
                 changed,
@@ -256,7 +255,7 @@ impl Admin {
         });
         let (listed, found) = check.await?.map_err(|rejection| match rejection {
             Rejection::RulesInvalid => Problem {
-                detail: message!("revision.rules").into(),
+                detail: message!("revision.rules"),
                 ..Problem::rejected(rejection)
             },
             _ => Problem::rejected(rejection),
@@ -308,10 +307,10 @@ fn summarise(before: &SeatMap, merged: &Merged) -> Revised {
     };
     let mut warnings = Vec::new();
     if merged.ignores_blocks {
-        warnings.push(message!("revision.blocks").into());
+        warnings.push(message!("revision.blocks"));
     }
     if merged.changes.iter().any(|it| it.relabelled > 0) {
-        warnings.push(message!("revision.labels").into());
+        warnings.push(message!("revision.labels"));
     }
     Revised {
         plan_version: before.version,

@@ -27,6 +27,7 @@ use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::rejection::Phase;
 use onsale_engine::performance::Performance;
 use onsale_proto::log::v1::PutListing;
+use onsale_units::Message;
 
 use crate::Admin;
 use crate::commands::step;
@@ -123,7 +124,7 @@ impl Admin {
         key: IdempotencyKey,
         written_for: &Performance,
         change: &ChangeSeries,
-    ) -> Answer<(PerformanceOutcome, Vec<String>)> {
+    ) -> Answer<(PerformanceOutcome, Vec<Message>)> {
         let read = self.query(event_id, |sale, _| {
             let policy = Arc::clone(sale.policy());
             (sale.after_sale_header().status, sale.price_list(), policy)
@@ -170,8 +171,8 @@ impl Admin {
             if let Err(Refusal::Problem(problem)) = &mut applied
                 && change.prices.is_some()
             {
-                let prefix = "the price list is set, but the policy is not: ";
-                problem.detail.insert_str(0, prefix);
+                let prefix = "the price list is set, but the policy is not";
+                problem.detail = problem.detail.clone().prefixed(prefix);
             }
             notes = applied?.warnings;
             is_changed = true;
@@ -195,7 +196,7 @@ impl Admin {
                 }
                 Ok(None) => {}
                 Err(reason) => {
-                    notes.push(reason.into());
+                    notes.push(reason);
                     outcome = PerformanceOutcome::Skipped;
                 }
             }
@@ -300,17 +301,20 @@ fn transition(
     sale: &Sale,
     now_ms: u64,
     state: SeriesState,
-) -> Result<Option<Command<'static>>, &'static str> {
+) -> Result<Option<Command<'static>>, Message> {
     match (state, sale.phase()) {
         (SeriesState::Closed, phase) => Ok((phase != Phase::Closed).then_some(Command::CloseSale)),
-        _ if sale.phase_at(now_ms) == Phase::Closed => Err("the sale is closed"),
+        _ if sale.phase_at(now_ms) == Phase::Closed => Err("the sale is closed".into()),
         (SeriesState::Paused, Phase::Open) => Ok(Some(Command::PauseSale)),
         (SeriesState::Paused, Phase::Announced)
             if sale.sale_opens_ms().is_some() || sale.room().is_some() =>
         {
-            Err("the sale will still open by itself: change its sale_opens_at or its waiting room")
+            Err(
+                "the sale will still open by itself: change its sale_opens_at or its waiting room"
+                    .into(),
+            )
         }
-        (SeriesState::Paused, Phase::Announced) => Err("the sale has not opened yet"),
+        (SeriesState::Paused, Phase::Announced) => Err("the sale has not opened yet".into()),
         (SeriesState::Open, Phase::Paused) => Ok(Some(Command::ResumeSale)),
         (SeriesState::Open, _) if sale.sale_opens_ms() > Some(now_ms) => {
             Err(onsale_units::message!("setup.window"))

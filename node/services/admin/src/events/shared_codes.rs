@@ -15,8 +15,8 @@ use onsale_domain::organiser::offers::{CODES_MAX, GetOfferCodes, ListOffers, Off
 use onsale_domain::promo_codes::{Codes, Target, TargetKind};
 use onsale_domain::protocol::Serial;
 use onsale_domain::shared_codes::Terms;
-use onsale_units::message;
 use onsale_units::text::find;
+use onsale_units::{Message, message};
 
 use crate::Admin;
 use crate::commands::step;
@@ -66,7 +66,7 @@ impl Admin {
         event_id: u64,
         key: IdempotencyKey,
         request: &ShareCodes,
-    ) -> Answer<Vec<String>> {
+    ) -> Answer<Vec<Message>> {
         let name = code_target(&request.rule, &request.ticket_type)?;
         let locked = self.lock_target_codes(caller, event_id, name).await?;
         let (organiser, series) = self.offer_scope(event_id)?;
@@ -207,12 +207,12 @@ fn limits(terms: &Terms) -> [Option<i64>; 3] {
 }
 
 /// Warns if this event cannot use all that is shared.
-fn own_limit_warnings(own: &Terms, shared: &Terms) -> Vec<String> {
+fn own_limit_warnings(own: &Terms, shared: &Terms) -> Vec<Message> {
     let mut pairs = limits(own).into_iter().zip(limits(shared));
     if shared.budget.is_some() && own.currency != shared.currency {
         vec![message!("shared.currency", shared.currency.0)]
     } else if pairs.any(|(own, shared)| own.is_some() && own < shared) {
-        vec![message!("shared.lower").into()]
+        vec![message!("shared.lower")]
     } else {
         Vec::new()
     }
@@ -258,6 +258,6 @@ fn view(offer: OfferSummary, test_mode: bool) -> SharedOffer {
     }
 }
 
-fn conflict(reason: String) -> Problem {
+fn conflict(reason: impl Into<Message>) -> Problem {
     Problem::new(Reason::Conflict, reason).permanent()
 }

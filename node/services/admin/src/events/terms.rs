@@ -10,6 +10,7 @@ use onsale_api::terms::{
 };
 use onsale_domain::after_sale::EventStatus;
 use onsale_domain::ids::IdempotencyKey;
+use onsale_units::Message;
 
 use crate::commands::step;
 use crate::{Admin, shop};
@@ -133,7 +134,7 @@ impl Admin {
 }
 
 /// Removes the warnings that already applied before the change, ignoring their line numbers.
-pub(super) fn new_warnings(mut warnings: Vec<String>, previous: &[String]) -> Vec<String> {
+pub(super) fn new_warnings(mut warnings: Vec<Message>, previous: &[Message]) -> Vec<Message> {
     fn text(warning: &str) -> &str {
         let parts = warning
             .split_once(": ")

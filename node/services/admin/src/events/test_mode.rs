@@ -32,7 +32,7 @@ impl Admin {
             self.run_service(event_id, key, Service::LeaveTestMode { secret })
                 .await?;
             if has_used_room {
-                warnings.push(onsale_units::message!("setup.room").into());
+                warnings.push(onsale_units::message!("setup.room"));
             }
         }
         self.sync_test_mode(event_id).await?;

@@ -6,6 +6,7 @@ use onsale_api::operation::{Answer, Operator};
 use onsale_api::responses::Applied;
 use onsale_api::timestamp;
 use onsale_prices::lint::{self, Times};
+use onsale_units::Message;
 
 use crate::Admin;
 
@@ -19,7 +20,7 @@ impl Admin {
     }
 
     /// Names the tickets that cannot be sold because no gate would admit them.
-    pub(crate) async fn entry_warnings(&self, event_id: u64) -> Answer<Vec<String>> {
+    pub(crate) async fn entry_warnings(&self, event_id: u64) -> Answer<Vec<Message>> {
         const NAMED_MAX: usize = 5;
         let now_ms = self.now_ms();
         let replica = self.replica(event_id)?;
@@ -32,12 +33,11 @@ impl Admin {
         if is_missed {
             let warning = "no entry rule applies during the event, so no ticket can be sold. Correct `from`, `until` and \
                            `weekdays` in the policy, or the event's dates";
-            return Ok(vec![warning.to_owned()]);
+            return Ok(vec![warning.into()]);
         }
         let late = is_late.then(|| {
             "gates admit some tickets only after the event. Check `from` and `weekdays` in the policy's entry rules, \
-             or set a later end for the event"
-                .to_owned()
+             or set a later end for the event".into()
         });
         if gaps.is_empty() {
             return Ok(Vec::from_iter(late));
@@ -67,7 +67,7 @@ impl Admin {
     }
 
     /// Lints the price list and the policy. This also stores their time zone, so the caller holds the event's lock.
-    pub(crate) async fn file_warnings(&self, event_id: u64) -> Answer<Vec<String>> {
+    pub(crate) async fn file_warnings(&self, event_id: u64) -> Answer<Vec<Message>> {
         let zone_warnings = self.sync_zone(event_id).await.unwrap_or_default();
         let now_ms = self.now_ms();
         let (prices, policy, times) = self
@@ -88,15 +88,18 @@ impl Admin {
             None => Vec::new(),
         };
         all.extend(self.entry_warnings(event_id).await.unwrap_or_default());
-        all.extend(zone_warnings);
-        let check = move || {
-            let list = prices.iter().map(|(_, list)| ("price list", &list.source));
-            for (file, source) in list.chain([("policy", &policy.source)]) {
-                let warnings = lint::warnings(source, times, timestamp::parse);
-                all.extend(warnings.iter().map(|warning| format!("{file}, {warning}")));
-            }
-            all
-        };
+        all.extend(zone_warnings.into_iter().map(Message::from));
+        let check =
+            move || {
+                let list = prices.iter().map(|(_, list)| ("price list", &list.source));
+                for (file, source) in list.chain([("policy", &policy.source)]) {
+                    let warnings = lint::warnings(source, times, timestamp::parse);
+                    all.extend(warnings.iter().map(|warning| {
+                        Message::quoting(format!("{file}, {warning}"), warning.ids())
+                    }));
+                }
+                all
+            };
         Ok(self.parse(event_id, check).await?)
     }
 

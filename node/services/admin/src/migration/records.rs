@@ -45,7 +45,7 @@ impl Admin {
                 {
                     tracing::warn!(
                         organiser,
-                        why = problem.detail,
+                        why = problem.detail.as_str(),
                         "cannot set up an organiser yet"
                     );
                 }

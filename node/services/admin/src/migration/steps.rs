@@ -153,7 +153,7 @@ impl Admin {
                     Err(Refusal::Problem(problem)) => {
                         tracing::warn!(
                             ?job,
-                            why = problem.detail,
+                            why = problem.detail.as_str(),
                             "migration: a job keeps failing"
                         );
                     }
@@ -219,7 +219,10 @@ impl Migration {
                     tracing::error!(%error, "migration: cannot store the progress: check the disk")
                 }
                 Err(problem) => {
-                    tracing::error!(why = problem.detail, "migration: cannot store the progress")
+                    tracing::error!(
+                        why = problem.detail.as_str(),
+                        "migration: cannot store the progress"
+                    )
                 }
             }
             sleep(RETRY_INTERVAL).await;

@@ -20,6 +20,7 @@ use onsale_domain::{ChargeName, Money, Payment, Sale};
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::customers::events_by_organiser;
 use onsale_statements::transfers::book::{Draft, Transfers};
+use onsale_units::Message;
 use tokio::time::{Instant, sleep};
 
 use crate::Admin;
@@ -35,7 +36,7 @@ const LATE_MONEY_MS: i64 = 90 * 86_400_000;
 
 /// Changes a draft, and returns the numbers of the bookings that the caller wants to see.
 pub(super) type Edit =
-    Arc<dyn Fn(&mut Draft<'_>) -> Result<Vec<Option<u32>>, String> + Send + Sync>;
+    Arc<dyn Fn(&mut Draft<'_>) -> Result<Vec<Option<u32>>, Message> + Send + Sync>;
 
 pub(super) struct Book<'a> {
     pub admin: &'a Admin,
@@ -232,7 +233,7 @@ impl<'a> Book<'a> {
                 let named = edit(&mut draft)?
                     .into_iter()
                     .map(|it| Some(draft.get(it?).clone()));
-                Ok::<_, String>((Vec::from_iter(named), draft.changes()))
+                Ok::<_, Message>((Vec::from_iter(named), draft.changes()))
             });
             let (named, changes) = drafted
                 .await?

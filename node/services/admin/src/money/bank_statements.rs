@@ -16,6 +16,7 @@ use onsale_statements::transfers::book::{Transfers, is_manual};
 use onsale_statements::transfers::day_of;
 use onsale_statements::transfers::lines::{self, Line};
 use onsale_statements::{Options, Row};
+use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
@@ -58,7 +59,7 @@ pub struct StatementLine {
     pub outcome: LineOutcome,
     pub order_id: Option<String>,
     pub reference: Option<String>,
-    pub detail: String,
+    pub detail: Message,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, JsonSchema)]
@@ -271,7 +272,7 @@ async fn read(
     let (permit, transfers) = (READERS.acquire().await, Arc::clone(transfers));
     let read = blocking(move || {
         let _permit = permit;
-        let mut statement = statement::read(&file, &how, &mappings).map_err(|it| it.to_string())?;
+        let mut statement = statement::read(&file, &how, &mappings)?;
         for booking in statement
             .bookings
             .iter_mut()
@@ -286,7 +287,7 @@ async fn read(
         ))
     });
     let refuse =
-        |why: String| Problem::bad_request(onsale_units::message!("payments.statement", why));
+        |why: Message| Problem::bad_request(onsale_units::message!("payments.statement", why));
     let (lines, statement, mappings) = read.await?.map_err(refuse)?;
     // A caller that knows about mappings gets a proposal from a dry run.
     let wants_proposal =
@@ -312,7 +313,7 @@ async fn read(
                 ..Row::default()
             },
             LineOutcome::Unreadable,
-            &it.cause,
+            it.cause,
         )
     });
     Ok((lines, unreadable.collect(), statement.reading))
@@ -477,7 +478,7 @@ fn text_of(row: &Row) -> String {
     format!("{:.200}", Vec::from_iter(text.split_whitespace()).join(" "))
 }
 
-fn plain_line(row: &Row, outcome: LineOutcome, detail: &str) -> StatementLine {
+fn plain_line(row: &Row, outcome: LineOutcome, detail: impl Into<Message>) -> StatementLine {
     StatementLine {
         line: row.line,
         booked_on: if row.currency.is_empty() {

@@ -14,6 +14,7 @@ use onsale_domain::{Money, Payment, Stage};
 use onsale_engine::privacy::PersonSearch;
 use onsale_statements::transfers::book::{ManualEntry, Transfers};
 use onsale_statements::transfers::manual_booking_name;
+use onsale_units::Message;
 use onsale_units::text::fold;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -194,7 +195,7 @@ fn reference(payment: &Payment) -> &str {
 }
 
 /// Explains why buyers cannot pay into a policy's account, if it is a Swiss or Liechtenstein QR-IBAN.
-pub(crate) fn qr_iban_problem(policy: &onsale_domain::policy::Policy) -> Option<String> {
+pub(crate) fn qr_iban_problem(policy: &onsale_domain::policy::Policy) -> Option<Message> {
     let iban = &policy.bank_transfer.as_ref()?.account.iban;
     let is_qr = matches!(
         (iban.get(..2)?, iban.get(4..6)?),

@@ -262,7 +262,7 @@ impl Admin {
             let failure = result
                 .as_ref()
                 .err()
-                .map(|it| Failure::Unknown(it.detail.clone()));
+                .map(|it| Failure::Unknown(it.detail.to_string()));
             unsettled.record(name, Work::Webhook, paid, failure.as_ref());
             if result.is_ok() {
                 unsettled.record(name, Work::Payment, paid, None);

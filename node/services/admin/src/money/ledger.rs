@@ -195,9 +195,9 @@ impl Admin {
     ) -> Answer<responses::Applied> {
         let currency = self.event_currency(event_id).await?;
         let amount = onsale_prices::amount(input, &currency)
-            .map_err(|reason| Problem::bad_request(format!("amount: {reason}")))?;
+            .map_err(|reason| Problem::bad_request(reason.prefixed("amount")))?;
         if amount <= 0 {
-            let reason = format!("amount: {}", message!("money.positive"));
+            let reason = message!("money.positive").prefixed("amount");
             return Err(Problem::bad_request(reason).into());
         }
         self.run_explaining_amount(event_id, key, service(amount), amount, limit)
@@ -233,13 +233,14 @@ impl Admin {
             // rounding unit. For example, a step of 0.05 rules out 1.02.
             problem.detail = if max == 0 {
                 format!("amount: nothing is {limit}. Check the ID, and whether it was already paid")
+                    .into()
             } else if amount.saturating_abs() > max {
                 message!("money.most", shown, limit)
             } else {
                 problem.in_the_way.remove("most");
                 let step = self.query(event_id, move |sale, _| sale.price_step(order));
                 let step = currency.format_amount(step.await?);
-                format!("amount: {}", message!("money.step", step))
+                message!("money.step", step).prefixed("amount")
             };
         }
         answer
@@ -322,7 +323,7 @@ impl Admin {
         }
         let currency = self.event_currency(event_id).await?;
         let amount = onsale_prices::signed_amount(&request.amount, &currency)
-            .map_err(|reason| Problem::bad_request(format!("amount: {reason}")))?;
+            .map_err(|reason| Problem::bad_request(reason.prefixed("amount")))?;
         let service = Service::RecordTransfer {
             // The prefix keeps these apart from the platform's references.
             reference: format!("agent {id}: {}", request.reference.trim()),

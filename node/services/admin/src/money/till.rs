@@ -133,7 +133,7 @@ async fn joined(
 
 fn warn_unread(problem: &Problem) {
     tracing::warn!(
-        why = problem.detail,
+        why = problem.detail.as_str(),
         "cannot look up a clerk's cash session"
     );
 }

@@ -34,6 +34,7 @@ use onsale_domain::ids::PartnerId;
 use onsale_engine::routing::{ClusterRouter, Router as _};
 use onsale_engine::seat_names::SeatNames;
 use onsale_post::{Adapter, DestinationConfig, PayloadKind};
+use onsale_units::Message;
 use prometheus::Registry;
 use tokio::sync::watch;
 
@@ -163,7 +164,7 @@ impl Dispatcher {
         self.niceness
     }
 
-    pub(super) fn default_route(&self, organiser: &str) -> Result<Arc<Destination>, String> {
+    pub(super) fn default_route(&self, organiser: &str) -> Result<Arc<Destination>, Message> {
         self.destination(self.default_email(organiser, NO_SERVER), organiser)
     }
 
@@ -174,7 +175,7 @@ impl Dispatcher {
         organiser: &str,
         listed: &[String],
         partner: PartnerId,
-    ) -> Result<Option<Arc<Destination>>, String> {
+    ) -> Result<Option<Arc<Destination>>, Message> {
         let (mut shared, mut missing) = (None, Ok(None));
         for name in listed {
             match self.destination(name, organiser) {
@@ -185,7 +186,7 @@ impl Dispatcher {
                     Some(_) => {}
                     None => shared = shared.or(Some(it)),
                 },
-                Err(reason) => missing = Err(format!("{name}: {reason}")),
+                Err(reason) => missing = Err(reason.prefixed(name)),
             }
         }
         shared.map_or(missing, |it| Ok(Some(it)))
@@ -227,7 +228,7 @@ impl Dispatcher {
         match self.destination(name, &self.organiser(event_id).unwrap_or_default()) {
             Ok(destination) => destination.last_error(),
             Err(_) if name == NO_SERVER => String::new(),
-            Err(reason) => reason,
+            Err(reason) => reason.into_text(),
         }
     }
 

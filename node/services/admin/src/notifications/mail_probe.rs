@@ -4,15 +4,15 @@ use std::sync::Arc;
 
 use onsale_api::problem::{Problem, Reason};
 use onsale_post::{Adapter, DeliveryError, SmtpFailure, SmtpStep};
-use onsale_units::message;
+use onsale_units::{Message, message};
 
 use super::staff_email::StaffEmail;
 use crate::Admin;
 
 #[derive(Debug)]
 pub(crate) struct MailError {
-    pub cause: String,
-    pub remedy: String,
+    pub cause: Message,
+    pub remedy: Message,
     /// The test has no result, for example because the server did not confirm the email in time.
     pub is_unproven: bool,
 }
@@ -31,7 +31,7 @@ impl Admin {
             .staff_adapter(organiser, false)
             .map_err(|cause| MailError {
                 cause,
-                remedy: message!("smtp.remedy.settings").into(),
+                remedy: message!("smtp.remedy.settings"),
                 is_unproven: false,
             })?;
         let result = self
@@ -39,7 +39,7 @@ impl Admin {
             .await;
         result.map_err(|problem| MailError {
             cause: problem.detail,
-            remedy: message!("smtp.remedy.later").into(),
+            remedy: message!("smtp.remedy.later"),
             is_unproven: true,
         })?
     }
@@ -48,8 +48,8 @@ impl Admin {
     pub(crate) fn buyer_sign_in(&self, organiser: &str) -> Result<(), MailError> {
         match self.map().mail_servers.get(organiser) {
             Some(server) if self.dispatcher().blocks_sign_in(server) => Err(MailError {
-                cause: message!("smtp.sign_in").into(),
-                remedy: message!("smtp.remedy.sign_in").into(),
+                cause: message!("smtp.sign_in"),
+                remedy: message!("smtp.remedy.sign_in"),
                 is_unproven: false,
             }),
             _ => Ok(()),
@@ -92,8 +92,8 @@ impl From<DeliveryError> for MailError {
             (None, _) => message!("smtp.remedy.later"),
         };
         MailError {
-            cause: error.reason(),
-            remedy: remedy.into(),
+            cause: error.reason().into(),
+            remedy,
             is_unproven: error.is_unconfirmed(),
         }
     }
@@ -103,7 +103,7 @@ impl From<MailError> for Problem {
     fn from(fault: MailError) -> Problem {
         let detail = message!(
             "smtp.failed",
-            fault.cause.trim_end_matches('.'),
+            Message::quoting(fault.cause.trim_end_matches('.'), fault.cause.ids()),
             fault.remedy
         );
         let problem = Problem::new(Reason::Conflict, detail);
@@ -115,7 +115,7 @@ impl From<MailError> for Problem {
     }
 }
 
-fn remedy(failure: &SmtpFailure) -> &'static str {
+fn remedy(failure: &SmtpFailure) -> Message {
     // Without a reply code, the text is the node's own or that of its TLS library.
     let says = |words: &str| failure.code.is_none() && failure.text.contains(words);
     match failure.step {

@@ -15,6 +15,7 @@ use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::rejection::Rejection;
 use onsale_domain::vault::Envelope;
 use onsale_post::PayloadKind;
+use onsale_units::Message;
 
 use super::dispatcher::NO_SERVER;
 use crate::Admin;
@@ -66,14 +67,14 @@ impl Admin {
         &self,
         organiser: &str,
         listed: &[String],
-    ) -> Option<String> {
+    ) -> Option<Message> {
         let dispatcher = self.dispatcher();
         let default = dispatcher.default_email(organiser, NO_SERVER);
         let has_email = listed
             .iter()
             .any(|name| dispatcher.kind(name) == Some(PayloadKind::Email));
         (default != NO_SERVER && !listed.is_empty() && !has_email).then(|| {
-            format!("`notifications` lists no email destination, so buyers get no email. To send it, add {default:?}")
+            format!("`notifications` lists no email destination, so buyers get no email. To send it, add {default:?}").into()
         })
     }
 
@@ -186,10 +187,10 @@ impl Admin {
             .run_service(event_id, key, Service::ResolveMessages { resolution })
             .await?;
         applied.warnings.extend(is_partial.then(|| {
-            format!("at most {RETRYING_MAX} messages are retried at a time. Repeat this when they have been sent")
+            format!("at most {RETRYING_MAX} messages are retried at a time. Repeat this when they have been sent").into()
         }));
         applied.warnings.extend(has_others.then(|| {
-            format!("the order has other failed messages. `onsale ctl notifications show {event_id}` lists them")
+            format!("the order has other failed messages. `onsale ctl notifications show {event_id}` lists them").into()
         }));
         Ok(applied)
     }
@@ -250,8 +251,8 @@ impl Admin {
         };
         let mut candidate = Person::default();
         *address(&mut candidate) = to.to_owned();
-        if let Some((_, reason)) = candidate.errors().first() {
-            return Err(Problem::bad_request(format!("to: {reason}")).into());
+        if let Some((_, reason)) = candidate.errors().into_iter().next() {
+            return Err(Problem::bad_request(reason.prefixed("to")).into());
         }
         if !candidate.mail.is_empty() {
             self.move_purchase_of(event_id, &message, to).await?;

@@ -16,7 +16,7 @@ use onsale_cluster::map::MapRejection;
 use onsale_cluster::node::MapFailure;
 use onsale_proto::log::v1::PutBackup;
 use onsale_proto::log::v1::map_change::Change;
-use onsale_units::message;
+use onsale_units::{Message, message};
 use tokio::time::{Instant, sleep, timeout};
 
 pub use self::stored::open_stored_backup;
@@ -40,8 +40,8 @@ pub(crate) struct State {
     followed: tokio::sync::Mutex<follow::Followed>,
 }
 
-fn conflict(reason: impl ToString) -> Refusal {
-    Problem::new(Reason::Conflict, reason.to_string()).into()
+fn conflict(reason: impl Into<Message>) -> Refusal {
+    Problem::new(Reason::Conflict, reason).into()
 }
 
 async fn run_probe(
@@ -132,7 +132,7 @@ impl Admin {
                 cause: "behind",
                 detail: progress
                     .last_failure
-                    .unwrap_or_else(|| message!("backup.behind").into()),
+                    .unwrap_or_else(|| message!("backup.behind")),
             }),
         }
     }
@@ -172,8 +172,12 @@ impl Admin {
         self.changeable_backup()?;
         let put = self.map().active_backup().cloned();
         let mut put = put.ok_or_else(|| conflict(message!("backup.none")))?;
-        let master = self.shop_master().await.map_err(conflict)?;
-        let Destination { settings, key } = stored::decrypt(&put, &master).map_err(conflict)?;
+        let master = self
+            .shop_master()
+            .await
+            .map_err(|it| conflict(it.to_string()))?;
+        let Destination { settings, key } =
+            stored::decrypt(&put, &master).map_err(|it| conflict(it.to_string()))?;
         put.recovery_key_id = master.key_id();
         // The keys leave the node only once the audit log has recorded that.
         let change =
@@ -201,7 +205,10 @@ impl Admin {
     ) -> Answer<(PutBackup, DestinationChange)> {
         let service = Arc::clone(self.changeable_backup()?);
         let mut settings = settings.checked()?;
-        let master = self.shop_master().await.map_err(conflict)?;
+        let master = self
+            .shop_master()
+            .await
+            .map_err(|it| conflict(it.to_string()))?;
         let old = self.map().backup.clone().unwrap_or_default();
         let known = stored::decrypt(&old, &master).ok();
         let mut before = known
@@ -212,7 +219,7 @@ impl Admin {
             if (&settings.endpoint, &settings.access_key_id)
                 != (&before.endpoint, &before.access_key_id)
             {
-                let reason = format!("secret_access_key: {}", message!("backup.required"));
+                let reason = message!("backup.required").prefixed("secret_access_key");
                 return Err(Problem::bad_request(reason).into());
             }
             settings
@@ -275,7 +282,7 @@ impl Admin {
             if !settings.is_bucket() && service.is_in_data_dir(&settings.location) {
                 return Err(ProbeFailure {
                     cause: "invalid",
-                    detail: message!("backup.inside").into(),
+                    detail: message!("backup.inside"),
                 });
             }
             probe.run()

@@ -49,8 +49,7 @@ impl Admin {
             let reason = if status.disagrees {
                 format!(
                     "cannot confirm that time on node {node_id}, because the other nodes' clocks show {proposed}. \
-                     Correct the system clocks that are wrong"
-                )
+                     Correct the system clocks that are wrong").into()
             } else {
                 onsale_units::message!(
                     "clock.differs",

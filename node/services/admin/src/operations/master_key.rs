@@ -230,7 +230,7 @@ impl Admin {
                 && matches!(envelope_keys(&sale, master.key_id()).await, Some((Some(first), 1..)) if first == master.id())
                 && let Err(Refusal::Problem(problem)) = self.rewrap_event(&sale, master).await
             {
-                let (event_id, reason) = (sale.id().0, problem.detail);
+                let (event_id, reason) = (sale.id().0, problem.detail.as_str());
                 tracing::warn!(
                     event_id,
                     why = reason,

@@ -44,7 +44,7 @@ impl Admin {
                     continue;
                 }
                 if let Err(Refusal::Problem(problem)) = self.expire(event_id).await {
-                    let reason = problem.detail;
+                    let reason = problem.detail.as_str();
                     tracing::warn!(
                         event_id,
                         why = reason,

@@ -87,7 +87,7 @@ impl Browser {
             let url = url.to_owned();
             let found = crate::blocking(move || guard.addresses(&url, TIMEOUT)).await;
             found
-                .map_err(|it| unresolved(it.detail))?
+                .map_err(|it| unresolved(it.detail.into_text()))?
                 .map_err(unresolved)?
         } else if host.rsplit('.').next() == Some("localhost") {
             vec![

@@ -162,7 +162,7 @@ impl Admin {
             if let Err(problem) = self.send_staff_email(email).await {
                 tracing::warn!(
                     event = event_id,
-                    why = problem.detail,
+                    why = problem.detail.as_str(),
                     "cannot email a failed rehearsal"
                 );
             }

@@ -377,7 +377,7 @@ impl Admin {
         let sent = match self.email_to(key, occasion) {
             None => None,
             Some(_) if caller.is_some_and(is_throttled) => {
-                Some(Err("a team can send 200 links an hour".to_owned()))
+                Some(Err("a team can send 200 links an hour".into()))
             }
             Some(mut email) => {
                 (email.language, email.link) = (language.into(), link.clone());

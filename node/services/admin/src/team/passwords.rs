@@ -93,7 +93,7 @@ impl Admin {
             tracing::warn!(
                 user = key.key_id,
                 occasion,
-                why = problem.detail,
+                why = problem.detail.as_str(),
                 "cannot email a security notice"
             );
         }
@@ -179,7 +179,7 @@ impl Admin {
         };
         tracing::warn!(
             user = key.key_id,
-            why = reason,
+            why = reason.as_str(),
             "cannot email a password reset link"
         );
     }

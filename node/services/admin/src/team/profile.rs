@@ -6,6 +6,7 @@ use onsale_api::profile::{AvailableLanguage, LanguageChoice, OfferedLanguages, P
 use onsale_proto::log::v1::OfferLanguages;
 use onsale_proto::log::v1::map_change::Change;
 use onsale_tickets::pdf::Logo;
+use onsale_units::Message;
 
 use crate::{Admin, organiser};
 
@@ -32,7 +33,8 @@ impl Admin {
             let decoded = self
                 .parse_for(&put.organiser, move || Logo::decode(&logo.content))
                 .await?;
-            decoded.map_err(|error| Problem::bad_request(format!("logo_id: {error}")))?;
+            decoded
+                .map_err(|error| Problem::bad_request(Message::from(error).prefixed("logo_id")))?;
         }
         self.change_for_organiser(&put.organiser, Change::PutProfile(put.clone()))
             .await?;

@@ -13,6 +13,7 @@ use onsale_api::sso::{
     SignOnStarted, StartSignOn,
 };
 use onsale_api::{requests, team};
+use onsale_auth::Refused;
 use onsale_auth::issuer::flow::{self, Attempt, Client};
 use onsale_auth::issuer::{Claims, IssuerConfig};
 use onsale_auth::pass::PassKeys as _;
@@ -21,7 +22,7 @@ use onsale_auth::role::Right;
 use onsale_engine::master_key::sign_on_context;
 use onsale_proto::log::v1::PutIdentityProvider;
 use onsale_proto::log::v1::map_change::Change;
-use onsale_units::message;
+use onsale_units::{Message, message};
 
 use crate::refusals::internal;
 use crate::team::login::Token;
@@ -37,6 +38,16 @@ const SECRET_BYTES_MAX: usize = 1_024;
 fn no_master_key(error: anyhow::Error) -> Problem {
     let reason = format!("cannot use the client secret: {error}");
     Problem::new(Reason::Conflict, reason)
+}
+
+/// Returns an error with its context, and with the ID of its cause.
+fn describe(error: anyhow::Error) -> Message {
+    let text = format!("{error:#}");
+    let cause = match error.downcast::<Refused>() {
+        Ok(refused) => refused.into(),
+        Err(other) => other.downcast::<Message>().unwrap_or_default(),
+    };
+    Message::quoting(text, cause.ids())
 }
 
 impl Admin {
@@ -171,7 +182,7 @@ impl Admin {
         }
         self.ensure_signing_key().await?;
         let session = config.session(&claims, &self.router().pass_keys(), lifetime, now_ms);
-        session.map_err(|reason| Problem::new(Reason::Unauthenticated, reason.to_string()))
+        session.map_err(|error| Problem::new(Reason::Unauthenticated, describe(error)))
     }
 
     async fn member_session(
@@ -180,13 +191,13 @@ impl Admin {
         claims: &Claims,
         lifetime: Duration,
     ) -> Result<Token, Problem> {
-        let refuse = |reason: String| Problem::new(Reason::Unauthenticated, reason);
+        let refuse = |reason: Message| Problem::new(Reason::Unauthenticated, reason);
         // Normalising the local part could turn a look-alike address into a member's.
         let email = claims
             .email()
             .filter(|email| email.split('@').next().is_some_and(str::is_ascii));
         let name = email.and_then(|email| team::username(email).ok());
-        let name = name.ok_or_else(|| refuse(message!("team.unverified").into()))?;
+        let name = name.ok_or_else(|| refuse(message!("team.unverified")))?;
         let map = self.map();
         let members = usernames::all_named(&map, &name)
             .filter(|key| member(key).is_some() && serving_organiser(key) == owner);
@@ -204,7 +215,7 @@ impl Admin {
                 self.activate(key, password::placeholder_hash(salt()?), "/v1/sso-session")
                     .await?;
             }
-            _ => return Err(refuse(message!("team.expired").into())),
+            _ => return Err(refuse(message!("team.expired"))),
         }
         let authenticated_ms = claims.authenticated_ms(self.router().latest_ms());
         self.session_or_challenge(&key.key_id, lifetime, authenticated_ms)
@@ -296,8 +307,8 @@ impl Admin {
             call()
         });
         outcome.await?.map_err(|error| {
-            let detail = format!("{error:#}");
-            tracing::warn!(provider, why = detail, "single sign-on failed");
+            let detail = describe(error);
+            tracing::warn!(provider, why = detail.as_str(), "single sign-on failed");
             Problem::new(reason, detail)
         })
     }

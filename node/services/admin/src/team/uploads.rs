@@ -165,8 +165,7 @@ fn upload_record(organiser: String, name: String, content: Bytes) -> Result<PutU
         let reason = "the request body must be the picture itself, not empty or a multipart form";
         return Err(Problem::bad_request(reason));
     }
-    let picture =
-        Picture::identify(&content).map_err(|error| Problem::bad_request(error.to_string()))?;
+    let picture = Picture::identify(&content).map_err(Problem::bad_request)?;
     Ok(PutUpload {
         id: onsale_cluster::uploads::id_of(&organiser, &content),
         organiser,

@@ -6,7 +6,7 @@ use onsale_domain::answers::WHOLE_ORDER;
 use onsale_domain::questions::{Question, QuestionKind, TEXT_CHARS_MAX};
 use onsale_domain::vault::CHECKOUT_HOLDERS_MAX;
 use onsale_proto::channel::v1 as pb;
-use onsale_units::message;
+use onsale_units::{Message, message};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -86,7 +86,7 @@ pub fn apply(
     questions: &[Question],
     current: &[QuestionAnswer],
     changes: &[NewAnswer],
-) -> Result<Vec<(u16, Vec<StoredAnswer>)>, String> {
+) -> Result<Vec<(u16, Vec<StoredAnswer>)>, Message> {
     let mut places = BTreeMap::new();
     for change in changes {
         let old = current.iter().filter(|it| it.place == change.place);
@@ -114,9 +114,9 @@ pub fn apply(
 
 impl NewAnswer {
     /// An error never repeats the value.
-    fn check(&self, questions: &[Question]) -> Result<QuestionAnswer, String> {
+    fn check(&self, questions: &[Question]) -> Result<QuestionAnswer, Message> {
         let question = questions.iter().find(|it| it.id == self.question_id);
-        let question = question.ok_or_else(|| String::from(message!("questions.unknown")))?;
+        let question = question.ok_or_else(|| message!("questions.unknown"))?;
         let (label, value) = (&question.label, self.value.trim());
         let is_line = value.chars().count() <= TEXT_CHARS_MAX
             && !value.contains(|letter: char| {

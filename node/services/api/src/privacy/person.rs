@@ -5,6 +5,7 @@ mod note;
 
 use onsale_domain::Feature;
 use onsale_domain::stored::Stored;
+use onsale_units::Message;
 use onsale_units::text::person::Terms;
 
 use super::answers::StoredAnswer;
@@ -106,22 +107,23 @@ impl Person {
     }
 
     /// Returns the name of each invalid field, with an error message that never repeats the value.
-    pub fn errors(&self) -> Vec<(&'static str, String)> {
-        let check = |field, text: &str| match field {
+    pub fn errors(&self) -> Vec<(&'static str, Message)> {
+        let check = |field, text: &str| {
+            match field {
             _ if text.is_empty() => None,
             "mail" => onsale_units::email::to_ascii(text)
                 .err()
                 .map(|error| onsale_units::message!("order.email", error)),
             "phone" => onsale_units::phone::read(text).err().map(|error| {
-                format!("must be a phone number such as +44 7700 900123, but {error}")
+                format!("must be a phone number such as +44 7700 900123, but {error}").into()
             }),
             "order_url" if !is_web_address(text) => Some(format!(
-                "must be an https:// or http:// URL of at most {URL_BYTES_MAX} bytes, without spaces"
-            )),
+                "must be an https:// or http:// URL of at most {URL_BYTES_MAX} bytes, without spaces").into()),
             "vat_number" if text.len() > VAT_BYTES_MAX => {
                 Some(onsale_units::message!("order.bytes", VAT_BYTES_MAX))
             }
             _ => None,
+        }
         };
         let fields = self.fields().into_iter();
         fields

@@ -20,6 +20,6 @@ impl ResponseError for Problem {
         if self.status == 401 {
             response.insert_header((WWW_AUTHENTICATE, "Bearer"));
         }
-        response.body(serde_json::to_string(self).unwrap_or_default())
+        response.body(onsale_units::message::to_json(self).unwrap_or_default())
     }
 }

@@ -1,6 +1,7 @@
 //! Checks the status, error code and retry advice of every rejection and failure.
 
 use actix_web::ResponseError as _;
+use actix_web::body::MessageBody as _;
 use onsale_domain::ids::SeatRef;
 use onsale_domain::rejection::{Packed, Rejection};
 use onsale_proto::channel::v1::{FailureReason, RejectionReason};
@@ -103,4 +104,16 @@ fn reasons_are_documented_with_their_status() {
             .any(|row| row.starts_with(&start) && row.contains(&cell));
         assert!(is_listed, "errors.md lacks {name} with status {status}");
     }
+}
+
+#[test]
+fn response_lists_the_ids_of_its_detail() {
+    let detail = onsale_units::message!("input.one").prefixed("place");
+    let response = Problem::bad_request(detail.clone()).error_response();
+    let body = response.into_body().try_into_bytes().unwrap();
+    assert_eq!(onsale_units::message::listed_ids(&body), detail.ids());
+    assert_eq!(
+        serde_json::from_slice::<Problem>(&body).unwrap().detail,
+        detail
+    );
 }

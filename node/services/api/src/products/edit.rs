@@ -5,8 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::venue::SEATS_MAX;
 use onsale_proto::channel::v1::{SeatMap, Section};
-use onsale_units::message;
 use onsale_units::text::same_in_order;
+use onsale_units::{Message, message};
 use schemars::JsonSchema;
 use serde::Deserialize;
 use serde_json::{Value, json};
@@ -100,7 +100,7 @@ pub struct Edited {
     pub map: SeatMap,
     pub prices: String,
     pub policy: String,
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
     /// The period in which the products with new times admit, apart from add-ons.
     pub span_ms: Option<(i64, i64)>,
 }
@@ -588,6 +588,6 @@ fn find_name(map: &SeatMap, typed: &str) -> Result<String, Problem> {
     }
 }
 
-fn invalid<T>(detail: impl Into<String>) -> Result<T, Problem> {
+fn invalid<T>(detail: impl Into<Message>) -> Result<T, Problem> {
     Err(Problem::bad_request(detail.into()))
 }

@@ -17,7 +17,7 @@ fn pass(includes: &[&str]) -> Value {
     json!({ "name": "Pass", "kind": "pass", "capacity": 9, "includes": includes })
 }
 
-fn parse(text: &str, sections: Vec<String>) -> (Policy, Vec<String>) {
+fn parse(text: &str, sections: Vec<String>) -> (Policy, Vec<onsale_units::Message>) {
     let starts = onsale_units::slot::SlotStart::from_names(&sections);
     let names = PolicyContext {
         seats: vec![None; sections.len()],
@@ -32,7 +32,9 @@ fn parse(text: &str, sections: Vec<String>) -> (Policy, Vec<String>) {
 fn build(products: &[Value]) -> Result<Policy, String> {
     let body = json!({ "event": { "name": "Fair", "time_zone": "Europe/Berlin" }, "edits": { "products": products } });
     let request: EventFromProducts = serde_json::from_value(body).unwrap();
-    let (_, edited) = request.build(IdempotencyKey(0)).map_err(|it| it.detail)?;
+    let (_, edited) = request
+        .build(IdempotencyKey(0))
+        .map_err(|it| it.detail.into_text())?;
     let sections = edited.map.sections.into_iter().map(|it| it.name);
     let (policy, warnings) = parse(&edited.policy, sections.collect());
     assert!(warnings.is_empty(), "{warnings:?}\n{}", edited.policy);

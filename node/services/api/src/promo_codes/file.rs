@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use onsale_domain::price::ID_MAX;
 use onsale_domain::promo_codes::Codes;
 use onsale_sheets::{Cell, Sheet};
+use onsale_units::Message;
 use onsale_units::text::fold;
 
 use super::{BATCH_MAX, to_entry};
@@ -31,19 +32,19 @@ pub struct CodeFile {
     pub codes: Codes,
     pub duplicates: usize,
     /// Messages that explain what was read, skipped and assumed.
-    pub notes: Vec<String>,
+    pub notes: Vec<Message>,
 }
 
 pub fn read_file(file: &[u8], options: &ImportCodes) -> Result<CodeFile, Problem> {
     let read = || {
-        let sheets = onsale_sheets::read(file).map_err(|error| error.to_string())?;
-        read_sheet(choose_sheet(&sheets, options)?, options)
+        let sheets = onsale_sheets::read(file)?;
+        Ok(read_sheet(choose_sheet(&sheets, options)?, options)?)
     };
     read()
-        .map_err(|reason: String| Problem::bad_request(format!("no codes were imported: {reason}")))
+        .map_err(|reason: Message| Problem::bad_request(reason.prefixed("no codes were imported")))
 }
 
-fn choose_sheet<'a>(sheets: &'a [Sheet], options: &ImportCodes) -> Result<&'a Sheet, String> {
+fn choose_sheet<'a>(sheets: &'a [Sheet], options: &ImportCodes) -> Result<&'a Sheet, Message> {
     let matches = |sheet: &&Sheet| match &options.sheet {
         Some(name) => onsale_units::text::same(name, &sheet.name),
         None => sheets.len() == 1 || !headings(sheet, options.column.as_deref()).is_empty(),
@@ -51,14 +52,15 @@ fn choose_sheet<'a>(sheets: &'a [Sheet], options: &ImportCodes) -> Result<&'a Sh
     let matching: Vec<_> = sheets.iter().filter(matches).collect();
     match (&matching[..], sheets) {
         ([sheet], _) => Ok(*sheet),
-        (_, []) => Err(onsale_units::message!("import.empty").into()),
+        (_, []) => Err(onsale_units::message!("import.empty")),
         (_, [only]) if only.name.is_empty() => {
             Err("a CSV file has no sheets. Leave out the option `sheet`".into())
         }
         _ => Err(format!(
             "cannot tell which sheet has the codes. Set the option `sheet` to one of: {}",
             quoted(sheets.iter().map(|sheet| &*sheet.name))
-        )),
+        )
+        .into()),
     }
 }
 
@@ -215,25 +217,34 @@ fn read_sheet(sheet: &Sheet, options: &ImportCodes) -> Result<CodeFile, String> 
     } else {
         format!(" of sheet {}", quoted([&*sheet.name]))
     };
-    file.notes.push(format!(
-        "Read column {column}{sheet_suffix}, from {:?} in row {} to {:?} in row {}.",
-        first.text, first.row, last.text, last.row
-    ));
+    file.notes.push(
+        format!(
+            "Read column {column}{sheet_suffix}, from {:?} in row {} to {:?} in row {}.",
+            first.text, first.row, last.text, last.row
+        )
+        .into(),
+    );
     if let Some(row) = skipped.first() {
-        file.notes.push(format!(
-            "Rows skipped as titles, totals or without a code: {}, starting with row {row}.",
-            skipped.len()
-        ));
+        file.notes.push(
+            format!(
+                "Rows skipped as titles, totals or without a code: {}, starting with row {row}.",
+                skipped.len()
+            )
+            .into(),
+        );
     }
     if let Some(cell) = placeholders.first() {
-        file.notes.push(format!(
-            "Rows skipped as placeholders: {}, starting with {:?} in row {}.",
-            placeholders.len(),
-            cell.text,
-            cell.row
-        ));
+        file.notes.push(
+            format!(
+                "Rows skipped as placeholders: {}, starting with {:?} in row {}.",
+                placeholders.len(),
+                cell.text,
+                cell.row
+            )
+            .into(),
+        );
     }
-    file.notes.extend(warning(sheet, &cells));
+    file.notes.extend(warning(sheet, &cells).map(Message::from));
     Ok(file)
 }
 

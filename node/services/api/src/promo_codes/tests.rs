@@ -10,7 +10,7 @@ use super::*;
 fn read_with(file: impl AsRef<[u8]>, options: Value) -> String {
     match read_file(file.as_ref(), &serde_json::from_value(options).unwrap()) {
         Ok(file) => Vec::from_iter(file.codes.values().map(|it| display(it))).join(" "),
-        Err(problem) => problem.detail,
+        Err(problem) => problem.detail.into_text(),
     }
 }
 

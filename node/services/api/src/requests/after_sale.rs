@@ -124,7 +124,7 @@ impl TakeLease {
     pub fn until_ms(&self, now_ms: u64) -> Result<u64, Problem> {
         let until_ms = parse_unix_ms("until", &self.until)?;
         (until_ms > now_ms).then_some(until_ms).ok_or_else(|| {
-            Problem::bad_request(format!("until: {}", onsale_units::message!("input.future")))
+            Problem::bad_request(onsale_units::message!("input.future").prefixed("until"))
         })
     }
 

@@ -65,7 +65,7 @@ impl CatalogueQuery {
                 currency.ok_or_else(|| Problem::bad_request(message!("input.currency")))?;
             onsale_prices::amount(text, &currency)
                 .map(Some)
-                .map_err(|detail| Problem::bad_request(format!("{field}: {detail}")))
+                .map_err(|detail| Problem::bad_request(detail.prefixed(field)))
         };
         let order = match self.order {
             CatalogueOrder::Start => EventOrder::Start,
@@ -214,7 +214,8 @@ mod tests {
     use super::*;
 
     fn read(body: Value) -> Result<PutListing, String> {
-        listing(7, serde_json::from_value(body).unwrap()).map_err(|problem| problem.detail)
+        listing(7, serde_json::from_value(body).unwrap())
+            .map_err(|problem| problem.detail.into_text())
     }
 
     #[test]

@@ -46,7 +46,7 @@ pub struct Upload {
 pub fn gate_name<'a>(field: &str, name: &'a str) -> Result<&'a str, Problem> {
     if name.len() > GATE_BYTES_MAX {
         let reason = onsale_units::message!("input.bytes", 64);
-        return Err(Problem::bad_request(format!("{field}: {reason}")));
+        return Err(Problem::bad_request(reason.prefixed(field)));
     }
     validate_text(field, name, true)?;
     Ok(name.trim())

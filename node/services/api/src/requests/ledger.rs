@@ -171,7 +171,7 @@ impl BookTransfer {
             }
         };
         let amount = onsale_prices::signed_amount(&self.amount, currency)
-            .map_err(|detail| Problem::bad_request(format!("amount: {detail}")))?;
+            .map_err(|detail| Problem::bad_request(detail.prefixed("amount")))?;
         Ok(Service::RecordTransfer {
             reference: self.reference.trim().to_owned(),
             transfer,

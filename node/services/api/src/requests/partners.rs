@@ -21,10 +21,9 @@ impl AddPartner {
     pub fn check(&self) -> Result<(), Problem> {
         validate_text("name", &self.name, true)?;
         match self.partner_id {
-            Some(0) => Err(Problem::bad_request(format!(
-                "partner_id: {}",
-                onsale_units::message!("input.one")
-            ))),
+            Some(0) => Err(Problem::bad_request(
+                onsale_units::message!("input.one").prefixed("partner_id"),
+            )),
             _ => Ok(()),
         }
     }

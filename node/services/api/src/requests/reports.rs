@@ -81,10 +81,9 @@ impl ReportQuery {
 impl OrderQuery {
     pub fn filter(&self) -> Result<Filter, Problem> {
         if self.q.len() > WORDS_BYTES_MAX {
-            return Err(Problem::bad_request(format!(
-                "q: {}",
-                onsale_units::message!("input.bytes", WORDS_BYTES_MAX)
-            )));
+            return Err(Problem::bad_request(
+                onsale_units::message!("input.bytes", WORDS_BYTES_MAX).prefixed("q"),
+            ));
         }
         let time = |field, text: &Option<String>, default| {
             text.as_deref()

@@ -61,11 +61,11 @@ impl Rules {
     pub fn into_domain(self, test_mode: bool) -> Result<SaleRules, Problem> {
         let max_s = self.hold_lifetime_max_s;
         if self.hold_seats_max == 0 {
-            let reason = format!("rules.hold_seats_max: {}", message!("input.one"));
+            let reason = message!("input.one").prefixed("rules.hold_seats_max");
             return Err(Problem::bad_request(reason));
         }
         if self.hold_ttl_s == 0 {
-            let reason = format!("rules.hold_ttl_s: {}", message!("input.one"));
+            let reason = message!("input.one").prefixed("rules.hold_ttl_s");
             return Err(Problem::bad_request(reason));
         }
         let hold_ttl_ms = milliseconds("rules.hold_ttl_s", self.hold_ttl_s)?;

@@ -53,10 +53,8 @@ impl SeatList {
         if let Some(purpose) = &self.purpose {
             validate_text("purpose", purpose, true)?;
             if purpose.len() > PURPOSE_BYTES_MAX {
-                let detail = format!(
-                    "purpose: {}",
-                    onsale_units::message!("input.bytes", PURPOSE_BYTES_MAX)
-                );
+                let detail =
+                    onsale_units::message!("input.bytes", PURPOSE_BYTES_MAX).prefixed("purpose");
                 return Err(Problem::bad_request(detail));
             }
         }
@@ -171,10 +169,7 @@ impl Note {
     pub fn into_text(self) -> Result<String, Problem> {
         let is_control = |letter: char| onsale_units::text::is_forbidden(letter) && letter != '\n';
         if self.note.len() > NOTE_BYTES_MAX {
-            let detail = format!(
-                "note: {}",
-                onsale_units::message!("input.bytes", NOTE_BYTES_MAX)
-            );
+            let detail = onsale_units::message!("input.bytes", NOTE_BYTES_MAX).prefixed("note");
             return Err(Problem::bad_request(detail));
         }
         if self.note.chars().any(is_control) {

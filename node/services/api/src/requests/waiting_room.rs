@@ -12,6 +12,7 @@ use onsale_domain::ids::{ChannelId, PartnerId, VisitorId};
 use onsale_domain::waiting_room::options::{MESSAGE_BYTES_MAX, MESSAGE_LANGUAGES_MAX};
 use onsale_domain::waiting_room::pace::AdmissionLimits;
 use onsale_domain::waiting_room::{LANES_MAX, LaneRules};
+use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -81,7 +82,7 @@ impl EnableQueue {
     }
 
     /// Returns a warning if the limits admit nobody.
-    pub fn warning(&self) -> Option<String> {
+    pub fn warning(&self) -> Option<Message> {
         check_limits(self.per_minute, self.max_active, self.hold_ms)
             .err()
             .map(|problem| problem.detail)

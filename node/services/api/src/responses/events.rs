@@ -1,5 +1,6 @@
 //! Events and the results of commands.
 
+use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -78,7 +79,7 @@ pub struct ChangedEvent {
     #[serde(default)]
     pub entry_rules_moved: bool,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
@@ -149,5 +150,5 @@ pub struct Applied {
     pub places: Vec<Place>,
     /// Likely mistakes in the event's price list and policy, after either was set, or a refund's reason that was not stored.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
 }

@@ -1,6 +1,7 @@
 //! The results of adding, removing and entering promo codes.
 
 use onsale_proto::channel::v1 as pb;
+use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +16,7 @@ pub struct CodesAdded {
     /// Null if a code can be used any number of times.
     pub uses_per_code: Option<u32>,
     /// What was read, skipped and assumed in the file.
-    pub notes: Vec<String>,
+    pub notes: Vec<Message>,
 }
 
 #[derive(Serialize, Deserialize, JsonSchema)]

@@ -1,5 +1,6 @@
 //! Responses for verifying ticket codes.
 
+use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -8,8 +9,8 @@ use serde::{Deserialize, Serialize};
 pub struct TicketCheck {
     pub is_good: bool,
     /// Why the code is not valid.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub why: String,
+    #[serde(default, skip_serializing_if = "str::is_empty")]
+    pub why: Message,
     /// The ticket number, such as 1042-3.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub number: String,

@@ -196,7 +196,7 @@ mod tests {
         let rule: Repetition = serde_json::from_value(rule).unwrap();
         let starts = rule
             .starts(zone.parse_time(first).unwrap(), &zone)
-            .map_err(|problem| problem.detail)?;
+            .map_err(|problem| problem.detail.into_text())?;
         let texts = starts
             .into_iter()
             .skip(1)

@@ -10,6 +10,7 @@ use onsale_prices::policy::PolicyContext;
 use onsale_prices::{Currency, ParseErrors, PriceList};
 use onsale_proto::channel::v1::SeatMap;
 use onsale_proto::log::v1::SaleDetails;
+use onsale_units::Message;
 use serde_json::{Value, json};
 use toml::de::DeTable;
 
@@ -141,7 +142,7 @@ impl Draft {
         }
         match self.errors.first() {
             Some(error) => {
-                let detail = format!("{}: {}", error.path.join("."), error.message);
+                let detail = error.message.clone().prefixed(error.path.join("."));
                 Err(Problem::bad_request(detail))
             }
             None => Ok(()),
@@ -274,10 +275,8 @@ impl Editor<'_> {
                 // The detail has the form "field: message".
                 Some((key, detail)) => {
                     let readable = detail.replace("sale_closes_at", "closing time");
-                    self.error(
-                        &["window", key],
-                        onsale_units::message::reword(detail, readable),
-                    );
+                    let message = Message::quoting(detail, problem.detail.ids());
+                    self.error(&["window", key], message.reworded(readable));
                 }
                 None => self.error(&["window"], problem.detail.clone()),
             },
@@ -350,7 +349,7 @@ impl Editor<'_> {
             .map_or(at_ms, |from_ms| zone.shift(at_ms, from_ms, to_ms))
     }
 
-    fn error(&mut self, path: &[&str], message: String) {
+    fn error(&mut self, path: &[&str], message: Message) {
         let path = path.iter().map(|key| (*key).to_owned()).collect();
         self.draft.errors.push(TermsError {
             path,

@@ -11,6 +11,7 @@ use onsale_domain::policy::{Policy, RefundTier};
 use onsale_domain::price::TICKETS_MAX;
 use onsale_domain::schedule::Schedule;
 use onsale_prices::{Preview, Quote, QuoteError, QuoteRequest, TicketRequest};
+use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -40,7 +41,7 @@ pub struct ExampleOrder {
 pub struct Examples {
     pub quote: Option<Quote>,
     /// Why the order cannot be placed.
-    pub refusal: Option<String>,
+    pub refusal: Option<Message>,
     pub decimals: u8,
     /// The refund for the whole order in each tier. It is empty if the order cannot be returned.
     pub refunds: Vec<ExampleRefund>,

@@ -10,7 +10,7 @@ use anyhow::{Context as _, anyhow, bail, ensure};
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
 use jsonwebtoken::DecodingKey;
-use onsale_units::message;
+use onsale_units::{Message, message};
 use serde::Deserialize;
 use serde_json::Value;
 use sha2::{Digest as _, Sha256};
@@ -26,7 +26,7 @@ pub const DISCOVERY_PATH: &str = "/.well-known/openid-configuration";
 const RESPONSE_BYTES_MAX: u64 = 1 << 20;
 
 /// Returns an HTTP client for a URL, or why that URL must not be called.
-pub type Connect = Box<dyn Fn(&str) -> Result<Agent, String> + Send>;
+pub type Connect = Box<dyn Fn(&str) -> Result<Agent, Message> + Send>;
 
 /// Onsale as the client of one provider.
 pub struct Client {
@@ -76,7 +76,7 @@ pub fn is_secure(url: &str) -> bool {
 }
 
 /// Connects to a provider in the node's configuration, which may be on a private network.
-pub fn connect_configured(url: &str) -> Result<Agent, String> {
+pub fn connect_configured(url: &str) -> Result<Agent, Message> {
     if !is_secure(url) {
         return Err("the URL must begin with https://".into());
     }
@@ -323,15 +323,15 @@ impl Client {
         url: &str,
         send: impl FnOnce(Agent) -> Result<Response<Body>, ureq::Error>,
     ) -> anyhow::Result<String> {
-        let unreachable = |cause: String| anyhow!(message!("team.reach", url, cause));
+        let unreachable = |cause: Message| anyhow!(message!("team.reach", url, cause));
         let agent = (self.connect)(url).map_err(unreachable)?;
-        let mut response = send(agent).map_err(|error| unreachable(error.to_string()))?;
+        let mut response = send(agent).map_err(|error| unreachable(error.to_string().into()))?;
         let text = response
             .body_mut()
             .with_config()
             .limit(RESPONSE_BYTES_MAX)
             .read_to_string();
-        let text = text.map_err(|error| unreachable(error.to_string()))?;
+        let text = text.map_err(|error| unreachable(error.to_string().into()))?;
         if response.status().is_success() {
             return Ok(text);
         }

@@ -7,6 +7,7 @@ use jiff::civil::Date;
 use onsale_cluster::map::{Map, SaleState};
 use onsale_domain::ids::SaleId;
 use onsale_proto::channel::v1::{EventOrder, EventPhase, SearchEventsRequest};
+use onsale_units::Message;
 use onsale_units::text;
 
 use super::Hit;
@@ -26,7 +27,7 @@ const NIGHT_MS: i64 = 6 * 3_600_000;
 
 /// An invalid field of a search request: its name and an error message.
 #[derive(Debug, PartialEq, Eq)]
-pub struct InvalidField(pub &'static str, pub String);
+pub struct InvalidField(pub &'static str, pub Message);
 
 pub struct Search {
     words: Words,
@@ -79,7 +80,7 @@ impl Search {
         } = request;
         if event_ids.len() > PAGE_MAX {
             let reason = format!("must have at most {PAGE_MAX} entries");
-            return Err(InvalidField("event_ids", reason));
+            return Err(InvalidField("event_ids", reason.into()));
         }
         let first_day = parse_day("first_day", first_day)?;
         let last_day = parse_day("last_day", last_day)?;
@@ -137,7 +138,7 @@ impl Search {
                 size @ ..=PAGE_MAX => size,
                 _ => {
                     let reason = format!("must be at most {PAGE_MAX}");
-                    return Err(InvalidField("page_size", reason));
+                    return Err(InvalidField("page_size", reason.into()));
                 }
             },
         })

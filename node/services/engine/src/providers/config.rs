@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use onsale_outbound::Destination;
 use onsale_payments::account::{Account, AccountContext, Secret};
+use onsale_units::Message;
 use serde::{Deserialize, Serialize};
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
@@ -62,7 +63,10 @@ pub struct StoredParts {
 }
 
 impl ProviderConfig {
-    pub(super) fn open_account(&self, context: AccountContext) -> Result<Arc<dyn Account>, String> {
+    pub(super) fn open_account(
+        &self,
+        context: AccountContext,
+    ) -> Result<Arc<dyn Account>, Message> {
         let account = self.account.as_ref().ok_or("a sandbox has no account")?;
         let Some(stored) = &self.stored else {
             return account.open(context, &onsale_payments::account::read_key_file);

@@ -33,7 +33,7 @@ const REQUESTS_PER_STEP: u32 = 6;
 pub struct LiveAccount {
     config: ProviderConfig,
     settings: AccountConfig,
-    account: OnceLock<Result<Arc<dyn Account>, String>>,
+    account: OnceLock<Result<Arc<dyn Account>, onsale_units::Message>>,
     budget: Arc<Budget>,
     steps: [Arc<Semaphore>; 3],
     webhooks: Arc<Semaphore>,
@@ -122,7 +122,7 @@ impl LiveAccount {
         self.config.title.as_deref().unwrap_or("Tickets")
     }
 
-    pub(super) fn account(&self) -> Result<Arc<dyn Account>, String> {
+    pub(super) fn account(&self) -> Result<Arc<dyn Account>, onsale_units::Message> {
         let open = || {
             let transport = Https::new(
                 self.config.destination()?,
@@ -234,7 +234,9 @@ impl LiveAccount {
 
     /// Fetches a day's statement. It blocks, and may take minutes.
     pub fn statement(&self, day: Date) -> Result<Vec<u8>, Failure> {
-        self.account().map_err(Failure::Refused)?.statement(day)
+        self.account()
+            .map_err(|it| Failure::Refused(it.into_text()))?
+            .statement(day)
     }
 
     async fn step<T: Send + 'static>(
@@ -263,7 +265,9 @@ impl LiveAccount {
         breaker: &Breaker,
         step: impl FnOnce(&dyn Account) -> Result<T, Failure> + Send + 'static,
     ) -> Result<T, Failure> {
-        let account = self.account().map_err(Failure::Blocked)?;
+        let account = self
+            .account()
+            .map_err(|it| Failure::Blocked(it.into_text()))?;
         let mut deadline = Instant::now() + WAIT_MAX;
         let slot = timeout_at(deadline, Arc::clone(slots).acquire_owned()).await;
         let slot = slot.map_err(|_| exhausted())?;

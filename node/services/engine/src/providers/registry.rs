@@ -294,7 +294,7 @@ impl Providers {
         &self,
         account: &PutPaymentAccount,
         master: &MasterKeys,
-    ) -> Result<Provider, String> {
+    ) -> Result<Provider, onsale_units::Message> {
         let config = stored::config(account, &self.map(), master, &self.allow_private)?;
         stored::check_addresses(account, &self.allow_private)?;
         let provider = Provider::new(&config, Breaker::default());
@@ -345,12 +345,12 @@ impl Providers {
         }
         let master = self.router()?.master_file().read();
         let provider = master
-            .map_err(|error| format!("cannot read the master key: {error:#}"))
+            .map_err(|error| format!("cannot read the master key: {error:#}").into())
             .and_then(|master| stored::config(account, map, &master, &self.allow_private))
             .inspect_err(|error| {
                 tracing::error!(
                     provider = account.name,
-                    why = error,
+                    why = error.as_str(),
                     "this node cannot use a payment account"
                 );
             })

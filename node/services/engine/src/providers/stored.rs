@@ -7,6 +7,7 @@ use onsale_cluster::map::Map;
 use onsale_payments::account::{AccountConfig, Secret};
 use onsale_post::AddressGuard;
 use onsale_proto::log::v1::PutPaymentAccount;
+use onsale_units::Message;
 use serde_json::json;
 
 use super::config::{ProviderConfig, StoredParts};
@@ -105,14 +106,14 @@ pub fn connected<'a>(map: &'a Map, platform: &str, id: &str) -> Option<&'a PutPa
 pub(super) fn check_addresses(
     account: &PutPaymentAccount,
     allow_private: &[String],
-) -> Result<(), String> {
+) -> Result<(), Message> {
     if account.is_trusted {
         return Ok(());
     }
     let guard = AddressGuard::new(allow_private)?;
     addresses(account)
         .iter()
-        .try_for_each(|(name, url)| guard.check(url).map_err(|error| format!("{name}: {error}")))
+        .try_for_each(|(name, url)| guard.check(url).map_err(|error| error.prefixed(name)))
 }
 
 /// Builds the JSON that a configuration file would have for this account, and parses it. An error starts with the
@@ -122,7 +123,7 @@ pub(super) fn config(
     map: &Map,
     master: &MasterKeys,
     allow_private: &[String],
-) -> Result<ProviderConfig, String> {
+) -> Result<ProviderConfig, Message> {
     // `source` supplies the addresses and secrets. For a connected account, that is its platform.
     let (mut value, mut source) = (json!({}), account);
     if account.kind == CONNECTED {
@@ -187,12 +188,13 @@ pub(super) fn config(
     })
 }
 
-fn connect_settings(settings: &Settings) -> Result<serde_json::Value, &'static str> {
+fn connect_settings(settings: &Settings) -> Result<serde_json::Value, Message> {
     let text = |name: &str| settings.get(name).map_or("0", String::as_str);
     if !text("account_id").starts_with("acct_") {
-        return Err("account_id: must begin with acct_");
+        return Err("account_id: must begin with acct_".into());
     }
-    let share = basis_points(text("fee_percent")).ok_or(onsale_units::message!("accounts.fee"))?;
+    let share =
+        basis_points(text("fee_percent")).ok_or_else(|| onsale_units::message!("accounts.fee"))?;
     let fixed: u32 = text("fee_fixed")
         .parse()
         .map_err(|_| "fee_fixed: must be a whole number of minor units, such as 30 for 0.30 EUR")?;

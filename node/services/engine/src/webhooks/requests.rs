@@ -324,7 +324,7 @@ impl Requests {
 
     async fn check_url(&self, url: &str) -> Result<()> {
         let error = if url.len() > URL_BYTES_MAX {
-            Some(onsale_units::message!("order.bytes", URL_BYTES_MAX))
+            Some(onsale_units::message!("order.bytes", URL_BYTES_MAX).into_text())
         } else {
             self.probe(url.to_owned(), vec!["unused".into()], None)
                 .await?

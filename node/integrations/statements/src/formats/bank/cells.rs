@@ -3,7 +3,7 @@
 use jiff::tz::TimeZone;
 use onsale_sheets::mapping::{self, Mapping, Proposal};
 use onsale_units::currency::signs::matches_currency;
-use onsale_units::message;
+use onsale_units::{Message, message};
 
 use super::columns::Field::{self, *};
 use super::columns::{AMOUNTS, Columns, DATES, FIELDS};
@@ -56,7 +56,7 @@ fn split_mark(amount: &str) -> (&str, Option<bool>) {
 }
 
 impl Reader {
-    pub fn new(sample: &Sample, context: &Context<'_>) -> Result<Reader, String> {
+    pub fn new(sample: &Sample, context: &Context<'_>) -> Result<Reader, Message> {
         let (layout, fields) = (sample.layout(), FIELDS.map(|it| it.1));
         context
             .mappings
@@ -234,7 +234,7 @@ impl Reader {
         }
     }
 
-    fn meaning(&self, row: &[String], at: usize) -> Result<String, String> {
+    fn meaning(&self, row: &[String], at: usize) -> Result<String, Message> {
         self.known_meaning(at, cell(row, at)).ok_or_else(|| {
             let meanings = self.proposal.columns[at].meanings.join(", ");
             message!("statement.value", self.name(at), cell(row, at), meanings)
@@ -242,7 +242,7 @@ impl Reader {
     }
 
     /// Returns `booked` only if every status column says so.
-    pub fn status(&self, row: &[String]) -> Result<String, String> {
+    pub fn status(&self, row: &[String]) -> Result<String, Message> {
         let mut statuses = self.columns.each(&[Status]).map(|at| self.meaning(row, at));
         statuses
             .find(|it| it.as_deref() != Ok("booked"))
@@ -262,7 +262,7 @@ impl Reader {
         words::currency(text).or(own.filter(|code| matches_currency(code, text)))
     }
 
-    pub fn currency(&self, row: &[String]) -> Result<String, String> {
+    pub fn currency(&self, row: &[String]) -> Result<String, Message> {
         let mut stated = self
             .columns
             .each(&[Currency])
@@ -274,14 +274,15 @@ impl Reader {
             };
         }
         if let Some(sign) = &self.file_currency {
-            let unknown =
-                || format!("the amounts are in {sign:?}. Set the currency that this stands for");
+            let unknown = || {
+                format!("the amounts are in {sign:?}. Set the currency that this stands for").into()
+            };
             return self.currency_code(sign).ok_or_else(unknown);
         }
         let default = self.default_currency.as_deref();
         let default = default
             .ok_or("the row names no currency. Add a Currency column, or set the currency")?;
-        words::currency(default).map_or_else(|| money::parse_currency(default), Ok)
+        Ok(words::currency(default).map_or_else(|| money::parse_currency(default), Ok)?)
     }
 
     pub fn number(&self, text: &str, currency: &str) -> Result<i64, String> {
@@ -303,7 +304,7 @@ impl Reader {
     }
 
     /// Returns the amount, which is negative for a debit.
-    pub fn amount(&self, row: &[String], currency: &str) -> Result<i64, String> {
+    pub fn amount(&self, row: &[String], currency: &str) -> Result<i64, Message> {
         let mut amount = 0;
         for at in self.columns.each(&[Amount, AmountInverted, Credit, Debit]) {
             let field = self.columns.all[at].field;
@@ -315,7 +316,7 @@ impl Reader {
             };
             amount += match field {
                 Debit if number != 0 && (number < 0) != self.has_negative_debits => {
-                    return Err(self.error(at, "the sign differs from that of the other debits. Check this booking by hand"));
+                    return Err(self.error(at, "the sign differs from that of the other debits. Check this booking by hand").into());
                 }
                 Debit => -number.abs(),
                 AmountInverted => -number,
@@ -354,7 +355,7 @@ impl Reader {
     }
 
     /// Checks that no cell has slipped, and that no column without a field contradicts a booking.
-    pub fn check(&mut self, row: &[String], is_credit: bool) -> Result<(), String> {
+    pub fn check(&mut self, row: &[String], is_credit: bool) -> Result<(), Message> {
         let mut beyond = row.iter().skip(self.columns.all.len());
         if row.len() < self.header_width || beyond.any(|it| !it.is_empty()) {
             let width = if self.header_width == 0 {
@@ -362,10 +363,9 @@ impl Reader {
             } else {
                 self.header_width
             };
-            return Err(format!(
-                "the row has {} cells and the header has {width}",
-                row.len()
-            ));
+            return Err(
+                format!("the row has {} cells and the header has {width}", row.len()).into(),
+            );
         }
         let (has_one_amount, lacks_direction) = (
             self.columns.find(&[Credit]).is_none(),

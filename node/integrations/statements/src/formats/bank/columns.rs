@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use onsale_sheets::mapping::{IGNORE, Mapping};
+use onsale_units::Message;
 use onsale_units::currency::signs::is_sign;
 
 use self::Field::*;
@@ -102,7 +103,7 @@ pub struct Columns {
 }
 
 impl Columns {
-    pub fn new(sample: &Sample, mapping: &Mapping) -> Result<Columns, String> {
+    pub fn new(sample: &Sample, mapping: &Mapping) -> Result<Columns, Message> {
         let column = |at: usize| {
             let mapped = mapping.field(at as u32 + 1);
             Column {

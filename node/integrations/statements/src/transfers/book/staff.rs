@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use jiff::civil::Date;
 use onsale_domain::Money;
 use onsale_domain::organiser::bank::{Booking, EventOrder, Key, Reason, Share, Status};
-use onsale_units::message;
+use onsale_units::{Message, message};
 
 use super::{Draft, NEAR_DAYS, is_manual, is_near};
 use crate::money::format_amount;
@@ -135,7 +135,7 @@ impl Draft<'_> {
     }
 
     /// Decides an open booking. A repeated `key` changes nothing. After an error, the draft must be dropped.
-    pub fn decide(&mut self, number: u32, decision: Decision, key: u128) -> Result<(), String> {
+    pub fn decide(&mut self, number: u32, decision: Decision, key: u128) -> Result<(), Message> {
         let booking = self.get(number).clone();
         if key != 0 && booking.decision == key {
             return Ok(());
@@ -156,7 +156,7 @@ impl Draft<'_> {
                     Reason::Duplicate
                 }
             }
-            _ => return Err(message!("bank.decided").into()),
+            _ => return Err(message!("bank.decided")),
         };
         let is_from_bank = !booking.sources.is_empty();
         match decision {
@@ -185,7 +185,7 @@ impl Draft<'_> {
                 let may_be_refund = reason != Reason::Returned || !is_held;
                 if !(may_be_refund && self.match_refunds(number, &parts)) {
                     if !is_held {
-                        return Err(message!("bank.not_held").into());
+                        return Err(message!("bank.not_held"));
                     }
                     // Staff who count a possible duplicate or a returned refund say that it is further money.
                     let may_confirm =
@@ -233,7 +233,7 @@ impl Draft<'_> {
         booking: &Booking,
         order: Option<EventOrder>,
         amount: Option<i64>,
-    ) -> Result<Vec<(EventOrder, i64)>, String> {
+    ) -> Result<Vec<(EventOrder, i64)>, Message> {
         let (rest, sign) = (booking.unassigned().abs(), booking.money.amount.signum());
         let amount = amount.unwrap_or(rest);
         if !(1..=rest).contains(&amount) {
@@ -256,6 +256,6 @@ impl Draft<'_> {
         };
         let parts: Option<Vec<_>> = orders.iter().map(part).collect();
         let parts = parts.filter(|parts| parts.iter().map(|it| it.1).sum::<i64>() == sign * amount);
-        parts.ok_or_else(|| message!("bank.order").into())
+        parts.ok_or_else(|| message!("bank.order"))
     }
 }

@@ -10,6 +10,7 @@ use onsale_domain::ids::{IdempotencyKey, SeatRef};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::venue::{SectionPlan, Venue, VenueError};
 use onsale_plan::{Options, StageChoice};
+use onsale_units::Message;
 use prost::Message as _;
 use xxhash_rust::xxh3::Xxh3;
 
@@ -61,7 +62,7 @@ impl Blueprint {
         );
         sale.map_err(|error| match error {
             VenueError::RulesInvalid => Problem::rejected(Rejection::RulesInvalid),
-            error => invalid_plan(error),
+            error => invalid_plan(error.to_string()),
         })?;
         let parts = [
             layout.len(),
@@ -81,8 +82,8 @@ impl Blueprint {
     }
 }
 
-fn invalid_plan(error: impl std::fmt::Display) -> Problem {
-    Problem::new(Reason::InvalidPlan, error.to_string())
+fn invalid_plan(error: impl Into<Message>) -> Problem {
+    Problem::new(Reason::InvalidPlan, error)
 }
 
 fn capacity(venue: &Venue) -> u64 {

@@ -9,8 +9,8 @@ use onsale_domain::plan::{PlanState, SectionStatus};
 use onsale_domain::policy::Policy;
 use onsale_plan::revision::{Hints, is_live, seats};
 use onsale_proto::channel::v1::{SeatMap, Section};
-use onsale_units::message;
 use onsale_units::text::Names;
+use onsale_units::{Message, message};
 
 /// The most sections that a warning names.
 const NAMED_MAX: usize = 10;
@@ -140,7 +140,7 @@ impl Matching {
         map: &SeatMap,
         (before, after): (&Policy, &Policy),
         prices: Option<&PriceList>,
-    ) -> Vec<String> {
+    ) -> Vec<Message> {
         let names = |sections: &mut dyn Iterator<Item = u16>| {
             let names = sections
                 .take(NAMED_MAX)

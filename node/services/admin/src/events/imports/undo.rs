@@ -11,14 +11,14 @@ use onsale_domain::organiser::customers::NodeCall;
 use onsale_domain::protocol::Status;
 use onsale_domain::rejection::Rejection;
 use onsale_imports::history::{ImportList, PastImport};
-use onsale_units::message;
+use onsale_units::{Message, message};
 
 use super::POLL_INTERVAL;
 use crate::Admin;
 
 const NAMED_ORDERS_MAX: usize = 10;
 
-fn used(detail: impl Into<String>) -> Refusal {
+fn used(detail: impl Into<Message>) -> Refusal {
     Problem::rejected(Rejection::TicketUsed)
         .with_explanation(detail)
         .into()
@@ -128,7 +128,7 @@ impl Admin {
             .map(|it| it.strftime(" %Y-%m-%d %H:%M").to_string());
         Err(used(message!(
             "import.undo_used",
-            event.name + &date.unwrap_or_default(),
+            format!("{}{}", event.name, date.unwrap_or_default()),
             numbers.join(", ")
         )))
     }

@@ -119,6 +119,5 @@ fn import(json: &[u8]) -> Result<Imported, Problem> {
         dedupe: true,
         ..onsale_plan::Options::default()
     };
-    onsale_plan::read(json, &options)
-        .map_err(|error| Problem::new(Reason::InvalidPlan, error.to_string()))
+    onsale_plan::read(json, &options).map_err(|error| Problem::new(Reason::InvalidPlan, error))
 }

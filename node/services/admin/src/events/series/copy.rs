@@ -25,6 +25,7 @@ use onsale_engine::performance::Performance;
 use onsale_prices::dates::MovedSlots;
 use onsale_proto::log::v1::map_change::Change;
 use onsale_proto::log::v1::{PutListing, PutSeriesMember};
+use onsale_units::Message;
 use serde_json::value::RawValue;
 
 use crate::Admin;
@@ -43,7 +44,7 @@ pub struct SourceEvent {
     pub prices: Option<String>,
     pub policy: Option<String>,
     /// Warnings about settings that are not copied.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Message>,
     listing: Option<Arc<PutListing>>,
     price_list: Option<Arc<PriceList>>,
     has_slots: bool,
@@ -144,9 +145,7 @@ impl Admin {
         let entry = &mut source.summary.entry;
         let is_test = copy.test_mode || copy.rehearsal;
         if entry.test_mode && !is_test {
-            source
-                .warnings
-                .push(onsale_units::message!("setup.test").into());
+            source.warnings.push(onsale_units::message!("setup.test"));
         }
         entry.test_mode = is_test;
         if source.has_slots && by_ms == 0 && !entry.test_mode {
@@ -159,7 +158,7 @@ impl Admin {
         if !slots.is_empty() && by_ms % WEEK_MS != 0 {
             source
                 .warnings
-                .push(onsale_units::message!("setup.weekdays").into());
+                .push(onsale_units::message!("setup.weekdays"));
         }
         let listing = Arc::make_mut(source.listing.get_or_insert_default());
         listing.is_draft = true;
@@ -178,16 +177,14 @@ impl Admin {
             entry.sale_opens_at = None;
             source
                 .warnings
-                .push(onsale_units::message!("setup.opening").into());
+                .push(onsale_units::message!("setup.opening"));
         }
         if source
             .price_list
             .iter()
             .any(|it| it.list.single_use_targets().next().is_some())
         {
-            source
-                .warnings
-                .push(onsale_units::message!("setup.codes").into());
+            source.warnings.push(onsale_units::message!("setup.codes"));
         }
         if copy.rehearsal {
             (entry.ends_at, entry.sale_opens_at, entry.sale_closes_at) = (None, None, None);
@@ -258,7 +255,7 @@ impl Admin {
         let event = self.performance(event_id)?;
         let mut warnings = Vec::new();
         if has_room {
-            warnings.push(onsale_units::message!("setup.rooms").into());
+            warnings.push(onsale_units::message!("setup.rooms"));
         }
         let seats = replica
             // `false` skips the check for an up-to-date replica, which `fresh_replica` made above.

@@ -8,6 +8,7 @@ use onsale_api::series::details::DescribeSeries;
 use onsale_api::series::{ChangeSeries, PerformanceFilter};
 use onsale_api::terms::ChangeTerms;
 use onsale_domain::ids::IdempotencyKey;
+use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -140,7 +141,7 @@ impl Admin {
         event_id: u64,
         key: IdempotencyKey,
         edit: EventEdit,
-    ) -> Answer<(bool, Vec<String>)> {
+    ) -> Answer<(bool, Vec<Message>)> {
         let applied = match edit {
             EventEdit::Terms(change) => {
                 let has_prices = change.prices.is_some();

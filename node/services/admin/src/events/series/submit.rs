@@ -14,7 +14,6 @@ use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, SaleId};
 use onsale_domain::organiser::series::{GetReports, GetSeries, Reports};
 use onsale_proto::log::v1::Byline;
-use onsale_units::message::{Collector, Message};
 use prost::Message as _;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -215,14 +214,9 @@ fn failed(problem: Problem) -> PerformanceResult {
 }
 
 fn read_report(bytes: &[u8]) -> PerformanceResult {
-    let Ok(Report { result, messages }) = serde_json::from_slice(bytes) else {
+    let Ok(report) = serde_json::from_slice::<Report>(bytes) else {
         let reason = "the performance was deleted, or did not report an outcome. Check it, and repeat the change";
         return failed(Problem::new(Reason::Conflict, reason));
     };
-    for (text, (id, arguments)) in messages {
-        Collector::current()
-            .messages()
-            .insert(text, Message { id, arguments });
-    }
-    result
+    report.into_result()
 }

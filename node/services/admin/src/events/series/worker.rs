@@ -17,7 +17,7 @@ use onsale_domain::series_inbox::SeriesUpdate;
 use onsale_engine::performance::Performance;
 use onsale_proto::log::v1::Byline;
 use onsale_proto::log::v1::map_change::Change;
-use onsale_units::message::Collector;
+use onsale_units::message::{self, Message, MessageId};
 use prost::Message as _;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
@@ -57,14 +57,39 @@ impl Request {
     }
 }
 
-#[derive(Default, Serialize, Deserialize)]
+#[derive(Serialize, Deserialize)]
 pub(super) struct Report {
-    pub result: PerformanceResult,
+    result: PerformanceResult,
     /// The ID and arguments of each sentence that can be translated.
-    pub messages: BTreeMap<String, (String, BTreeMap<String, String>)>,
+    messages: BTreeMap<String, (String, BTreeMap<String, String>)>,
 }
 
 impl Report {
+    fn new(result: PerformanceResult) -> Report {
+        let ids = message::ids_in(&result).unwrap_or_default().into_iter();
+        let messages = ids.map(|it| (it.text, (it.id, it.arguments))).collect();
+        Report { result, messages }
+    }
+
+    /// Returns the result, whose messages have their IDs again.
+    pub fn into_result(self) -> PerformanceResult {
+        let Report {
+            mut result,
+            messages,
+        } = self;
+        let ids = messages.into_iter();
+        let ids = Vec::from_iter(ids.map(|(text, (id, arguments))| MessageId {
+            id,
+            arguments,
+            text,
+        }));
+        let detail = result.error.as_mut().map(|it| &mut it.detail);
+        for message in result.notes.iter_mut().chain(detail) {
+            *message = Message::quoting(message.as_str(), &ids);
+        }
+        result
+    }
+
     fn encode(mut self) -> Vec<u8> {
         loop {
             let bytes = serde_json::to_vec(&self).unwrap_or_default();
@@ -77,7 +102,7 @@ impl Report {
                 detail, in_the_way, ..
             }) = &mut self.result.error
             {
-                *detail = detail.chars().take(2_000).collect();
+                *detail = format!("{detail:.2000}").into();
                 in_the_way.clear();
             }
         }
@@ -116,11 +141,8 @@ impl SeriesEditor for Worker {
             .and_then(|it| Byline::decode(it.author.as_deref()?).ok());
         let author = record.map(|record| Author::new(&Byline { event_id, ..record }));
         let requester = request.as_ref().and_then(|it| it.requester.clone());
-        let (collector, mut report) = (Collector::default(), Report::default());
-        let work = collector
-            .clone()
-            .scope(admin.apply_update(event_id, &update, request));
-        let result = &mut report.result;
+        let work = Box::pin(admin.apply_update(event_id, &update, request));
+        let mut result = PerformanceResult::default();
         match author::scope(author, Requester::scope(requester, work)).await {
             Ok(done) => (result.outcome, result.notes) = done,
             Err(Refusal::Problem(problem)) if problem.status < 502 && !problem.is_transient() => {
@@ -137,11 +159,7 @@ impl SeriesEditor for Worker {
                     (Failed, Some(Problem::new(Reason::Conflict, reason)));
             }
         }
-        let messages = std::mem::take(&mut *collector.messages()).into_iter();
-        report
-            .messages
-            .extend(messages.map(|(text, it)| (text, (it.id, it.arguments))));
-        Some(report.encode())
+        Some(Report::new(result).encode())
     }
 }
 
@@ -175,7 +193,7 @@ impl Admin {
         event_id: u64,
         update: &SeriesUpdate,
         request: Option<Request>,
-    ) -> Answer<(PerformanceOutcome, Vec<String>)> {
+    ) -> Answer<(PerformanceOutcome, Vec<Message>)> {
         if SaleId::of_organiser(&self.event_entry(event_id)?.organiser, 0) != update.organiser {
             let reason = "this performance now belongs to another organiser";
             return Err(Problem::new(Reason::Forbidden, reason).into());
@@ -270,7 +288,7 @@ impl Admin {
         event_id: u64,
         update: &SeriesUpdate,
         request: &DescribeSeries,
-    ) -> Answer<(bool, Vec<String>)> {
+    ) -> Answer<(bool, Vec<Message>)> {
         let _guard = self.event_locks.lock(event_id).await;
         // A recent override must be seen.
         self.await_latest_map().await?;
@@ -299,5 +317,27 @@ impl Admin {
             self.change_map(Change::PutSeriesMember(member)).await?;
         }
         Ok((is_changed, notes))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn report_keeps_the_ids_of_its_notes_and_error() {
+        let note = onsale_units::message!("setup.zone", "UTC");
+        let detail = onsale_units::message!("input.one").prefixed("count");
+        let bytes = Report::new(PerformanceResult {
+            notes: vec![note.clone()],
+            error: Some(Problem::bad_request(detail.clone())),
+            ..PerformanceResult::default()
+        })
+        .encode();
+        let result = serde_json::from_slice::<Report>(&bytes)
+            .unwrap()
+            .into_result();
+        assert_eq!(result.notes[0].ids(), note.ids());
+        assert_eq!(result.error.unwrap().detail.ids(), detail.ids());
     }
 }

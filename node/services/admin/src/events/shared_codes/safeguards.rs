@@ -7,7 +7,7 @@ use onsale_domain::organiser::offers::{ListOffers, OfferSummary, Overview};
 use onsale_domain::price::List;
 use onsale_domain::protocol::Serial;
 use onsale_domain::shared_codes::Terms;
-use onsale_units::message;
+use onsale_units::{Message, message};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::{ALL_OFFERS, conflict, limits};
@@ -19,7 +19,7 @@ impl Admin {
         &self,
         event_id: u64,
         list: &List,
-    ) -> Answer<Vec<String>> {
+    ) -> Answer<Vec<Message>> {
         let (organiser, series) = self.offer_scope(event_id)?;
         let targets = list.single_use_targets();
         let wanted =
@@ -34,7 +34,7 @@ impl Admin {
     }
 
     /// Shares the single-use codes that an event already has with its series, if it is in one. Returns warnings.
-    pub(crate) async fn share_saved_codes(&self, event_id: u64) -> Answer<Vec<String>> {
+    pub(crate) async fn share_saved_codes(&self, event_id: u64) -> Answer<Vec<Message>> {
         if self.map().series_of(event_id).is_none() {
             return Ok(Vec::new());
         }
@@ -73,7 +73,7 @@ impl Admin {
     }
 
     /// Refuses a change of organiser after which used codes would work again. Returns warnings about other limits.
-    pub(crate) async fn check_transfer(&self, event_id: u64) -> Answer<Vec<String>> {
+    pub(crate) async fn check_transfer(&self, event_id: u64) -> Answer<Vec<Message>> {
         let test_mode = self.event_entry(event_id)?.test_mode;
         let mut warnings = Vec::new();
         for offer in self.offers_with_members(event_id).await? {

@@ -14,6 +14,7 @@ use onsale_domain::ledger::holders::{Holders, Holding};
 use onsale_domain::ledger::{Custodian, HolderId};
 use onsale_domain::price::ShortString;
 use onsale_domain::{Payment, Sale};
+use onsale_units::Message;
 
 use crate::Admin;
 
@@ -110,15 +111,14 @@ impl Admin {
     }
 
     /// Returns a warning if buyers are asked to pay into an IBAN that is not the organiser's.
-    pub(crate) async fn iban_warning(&self, event_id: u64) -> Option<String> {
+    pub(crate) async fn iban_warning(&self, event_id: u64) -> Option<Message> {
         let used = self.query(event_id, Accounts::read).await.ok()?;
         let iban = used.next_iban?;
         let holder = iban_holder(&used.holders, &iban)?;
         (holder != self.event_entry(event_id).ok()?.organiser).then(|| {
             let holder = if holder.is_empty() { "the platform" } else { holder };
             format!(
-                "buyers still pay into {iban}, which belongs to {holder}. Change the IBAN in the policy"
-            )
+                "buyers still pay into {iban}, which belongs to {holder}. Change the IBAN in the policy").into()
         })
     }
 

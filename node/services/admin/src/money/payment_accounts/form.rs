@@ -106,13 +106,15 @@ impl PaymentAccountForm {
         secrets.extend(entered);
         for (name, field) in stored::fields(&account.kind) {
             let reason = match field {
-                Field::Address | Field::Text if !settings.contains_key(*name) => "is required",
+                Field::Address | Field::Text if !settings.contains_key(*name) => {
+                    "is required".into()
+                }
                 Field::Secret if !secrets.contains_key(*name) => {
                     onsale_units::message!("accounts.again")
                 }
                 _ => continue,
             };
-            return Err(Problem::bad_request(format!("{name}: {reason}")));
+            return Err(Problem::bad_request(reason.prefixed(name)));
         }
         // Only a Stripe Connect account has these settings. It may be connected to its platform only once.
         if let (Some(platform), Some(id)) = (settings.get("platform"), settings.get("account_id")) {

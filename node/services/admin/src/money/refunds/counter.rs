@@ -10,7 +10,7 @@ use onsale_domain::command::{self, Service};
 use onsale_domain::ids::{IdempotencyKey, OrderId};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::till::{Purpose, Tender};
-use onsale_units::message;
+use onsale_units::{Message, message};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -119,7 +119,7 @@ pub(crate) async fn tender(
 }
 
 /// Rewords a sale's rejection for clerks. `not_allowed` explains why the refund terms do not apply.
-pub(crate) fn reword(refusal: impl Into<Refusal>, not_allowed: &str) -> Refusal {
+pub(crate) fn reword(refusal: impl Into<Refusal>, not_allowed: Message) -> Refusal {
     let problem = match refusal.into() {
         Refusal::Problem(problem) => problem,
         redirect => return redirect,
@@ -133,9 +133,9 @@ pub(crate) fn reword(refusal: impl Into<Refusal>, not_allowed: &str) -> Refusal 
         "PART_OF_SEASON" => message!("refund.season"),
         "PAYMENT_OPEN" => message!("refund.unfinished"),
         "ANOTHER_CURRENCY" => {
-            "the other event has no prices in this order's currency. Refund the tickets and sell new ones"
+            "the other event has no prices in this order's currency. Refund the tickets and sell new ones".into()
         }
-        "EXCHANGE_UNEVEN" => "an exchange at the counter needs as many new tickets as old ones",
+        "EXCHANGE_UNEVEN" => "an exchange at the counter needs as many new tickets as old ones".into(),
         "TICKET_USED" => message!("refund.used"),
         _ => return problem.into(),
     };
@@ -143,7 +143,7 @@ pub(crate) fn reword(refusal: impl Into<Refusal>, not_allowed: &str) -> Refusal 
 }
 
 impl RefundTerms {
-    fn not_allowed(self) -> &'static str {
+    fn not_allowed(self) -> Message {
         if self == RefundTerms::Void {
             message!("refund.void")
         } else {
@@ -222,7 +222,7 @@ pub async fn refund(
             total.refund += others.iter().map(|it| it.quote.refund).sum::<i64>();
             total
                 .check(expected)
-                .map_err(|reason| reword(Problem::rejected(reason), ""))?;
+                .map_err(|reason| reword(Problem::rejected(reason), Message::default()))?;
         }
     }
     let refund = Box::new(command::CounterRefund {

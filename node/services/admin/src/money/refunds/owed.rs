@@ -214,7 +214,7 @@ pub async fn pay_out(
     if let Err(Refusal::Problem(problem)) = &mut result
         && problem.reason == Problem::rejected(Rejection::AmountNotAllowed { most: 0 }).reason
     {
-        problem.detail = onsale_units::message!("till.paid").into();
+        problem.detail = onsale_units::message!("till.paid");
     }
     result
 }

@@ -8,7 +8,7 @@ use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, OrderId};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::{Charge, ChargeName, Payment};
-use onsale_units::message;
+use onsale_units::{Message, message};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -80,7 +80,7 @@ pub async fn record(
     let reference = request.reference.trim();
     requests::validate_text("reference", reference, false)?;
     if request.amount.is_some_and(|amount| amount <= 0) {
-        return Err(Problem::bad_request(format!("amount: {}", message!("money.positive"))).into());
+        return Err(Problem::bad_request(message!("money.positive").prefixed("amount")).into());
     }
     // A payment for an unknown event is stored in the cluster map instead of a sale, so record its refund there.
     let order_id = onsale_api::text::id_text(order.0);
@@ -106,16 +106,15 @@ pub async fn record(
         let outside = charge.outside_refunds();
         let mut recorded = outside.manual.iter().chain(&outside.refunds);
         if !reference.is_empty() && recorded.any(|(_, it)| it.reference == reference) {
-            message!("payments.reference").into()
+            message!("payments.reference")
         } else if at_provider && !request.force && outside.reported() > 0 {
             format!(
                 "the provider has already reported refunds of {} for this charge, and they are counted. If yours is a \
                  further one, repeat with force",
-                format_amount(outside.reported(), charge.money.currency())
-            )
+                format_amount(outside.reported(), charge.money.currency())).into()
         } else if !at_provider && max < charge.owed() {
             // The provider may still pay the rest, so a bank transfer could refund it twice.
-            message!("payments.twice").into()
+            message!("payments.twice")
         } else if max == 0 {
             "no refund of this charge is due. Check whether it is already recorded, or refund the tickets first".into()
         } else {
@@ -155,7 +154,7 @@ fn select_charge<'a>(
 }
 
 /// Replaces the generic message for a refused amount. `describe` receives the maximum allowed amount.
-fn explain<T>(mut answer: Answer<T>, describe: impl FnOnce(i64) -> String) -> Answer<T> {
+fn explain<T>(mut answer: Answer<T>, describe: impl FnOnce(i64) -> Message) -> Answer<T> {
     if let Err(Refusal::Problem(problem)) = &mut answer
         && problem.reason == "AMOUNT_NOT_ALLOWED"
     {

@@ -10,6 +10,7 @@ use onsale_engine::master_key::mail_context;
 use onsale_engine::routing::Router as _;
 use onsale_post::{Adapter, MailServer, OAuthConfig, Security};
 use onsale_proto::log::v1::{MailSecurity, PutMailServer};
+use onsale_units::Message;
 
 use super::destination::Destination;
 use super::{Dispatcher, NO_SERVER};
@@ -35,7 +36,7 @@ impl Dispatcher {
         &self,
         name: &str,
         organiser: &str,
-    ) -> Result<Arc<Destination>, String> {
+    ) -> Result<Arc<Destination>, Message> {
         if name != STORED_SERVER {
             let reason = if name == NO_SERVER {
                 NOT_SET_UP
@@ -43,12 +44,12 @@ impl Dispatcher {
                 "the leader's configuration has no such destination"
             };
             let destination = self.destinations.get(name).cloned();
-            return destination.ok_or_else(|| reason.to_owned());
+            return destination.ok_or_else(|| reason.into());
         }
         self.stored_destination(self.stored_server(organiser).ok_or(NOT_SET_UP)?)
     }
 
-    fn stored_destination(&self, server: PutMailServer) -> Result<Arc<Destination>, String> {
+    fn stored_destination(&self, server: PutMailServer) -> Result<Arc<Destination>, Message> {
         let mut cache = lock(&self.stored_servers);
         if let Some((old, destination)) = cache.get(&server.organiser)
             && *old == server
@@ -125,7 +126,7 @@ impl Dispatcher {
         &self,
         organiser: &str,
         is_privileged: bool,
-    ) -> Result<Arc<dyn Adapter>, String> {
+    ) -> Result<Arc<dyn Adapter>, Message> {
         let stored = self
             .stored_server(organiser)
             .filter(|server| server.is_trusted || !is_privileged);
@@ -133,7 +134,7 @@ impl Dispatcher {
             Some(server) => Ok(Arc::clone(&self.stored_destination(server)?.adapter)),
             None => self
                 .adapter(self.configured_email(organiser, NO_SERVER))
-                .ok_or_else(|| NOT_SET_UP.to_owned()),
+                .ok_or_else(|| NOT_SET_UP.into()),
         }
     }
 
@@ -163,7 +164,7 @@ impl Dispatcher {
     pub(crate) fn open_server(
         &self,
         server: &PutMailServer,
-    ) -> Result<onsale_post::Destination, String> {
+    ) -> Result<onsale_post::Destination, Message> {
         let password = self
             .password(server)
             .ok_or("password: cannot be decrypted with this node's master key. Enter it again")?;

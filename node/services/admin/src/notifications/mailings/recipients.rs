@@ -13,6 +13,7 @@ use onsale_domain::organiser::customers::{FindContacts, Key, KeyRange};
 use onsale_domain::organiser::mailings::{Audience, Content, Events, Filter};
 use onsale_engine::customers::holders::FoundHolder;
 use onsale_engine::routing::Router as _;
+use onsale_units::Message;
 
 use crate::Admin;
 use crate::customers::unavailable;
@@ -287,6 +288,6 @@ impl<'a> Recipients<'a> {
     }
 }
 
-fn conflict(reason: impl Into<String>) -> Problem {
+fn conflict(reason: impl Into<Message>) -> Problem {
     Problem::new(Reason::Conflict, reason)
 }

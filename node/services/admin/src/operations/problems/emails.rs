@@ -193,10 +193,10 @@ impl Admin {
                 Err(failure) => {
                     tracing::warn!(
                         kind = kind.name,
-                        why = failure.detail,
+                        why = failure.detail.as_str(),
                         "cannot email a problem to an operator"
                     );
-                    error = Some((failure.detail, Instant::now()));
+                    error = Some((failure.detail.into_text(), Instant::now()));
                 }
             }
         }
