@@ -68,6 +68,8 @@ impl MigrationChanges {
             "number" | "refers_to_number" | "description" if path.contains(" invoices ") => {
                 old == ""
             }
+            // An invoice is frozen with the organiser's profile.
+            "heading" if path.contains(" invoices ") => old.is_null(),
             "total" | "tax" | "price" | "list" | "fees"
                 if is_order && is_new(Feature::NetOrderPrices) =>
             {
