@@ -120,7 +120,8 @@ fn parse_errors_have_line_key_and_reason() {
     assert!(error.starts_with("line 3: raft.heart_beat_ms: unknown field"));
     assert!(read_error("[raft]\nheartbeat_ms = \n").starts_with("line 2: raft.heartbeat_ms: "));
     assert!(read_error("[rafts]\nheartbeat_ms = 5\n").starts_with("line 1: rafts: unknown field"));
-    assert!(read_error("\u{0}\u{1}").starts_with("line 1: "));
+    assert!(read_error("\u{1}\u{2}").starts_with("line 1: "));
+    assert!(read_error("\u{0}\u{1}").contains("line 1 has a zero byte"));
 }
 
 #[test]
