@@ -7,7 +7,7 @@ use onsale_proto::cluster::v1::{Inventory, ListedSale};
 use onsale_proto::log::v1 as pb;
 
 use super::{Map, MapRejection, SaleState};
-use crate::level::{self, Level};
+use crate::level;
 use crate::types::GroupId;
 
 /// The low bits of a sale's log index are its position in the group's log. The high bits are the number of the move
