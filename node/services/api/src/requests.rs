@@ -27,6 +27,8 @@ mod tickets;
 mod waiting_room;
 
 use onsale_units::message;
+use schemars::Schema;
+use serde_json::Value;
 
 use crate::problem::Problem;
 use crate::timestamp;
@@ -67,6 +69,19 @@ pub use self::waiting_room::{
 };
 
 const TEXT_CHARS_MAX: usize = 200;
+
+/// Lists a field of a request's schema a second time, under the name that responses give it.
+fn also_named(field: &'static str, alias: &'static str) -> impl FnMut(&mut Schema) {
+    move |schema| {
+        let fields = schema.get_mut("properties").and_then(Value::as_object_mut);
+        if let Some(fields) = fields
+            && let Some(mut copy) = fields.get(field).cloned()
+        {
+            copy["description"] = format!("The name of `{field}` in responses.").into();
+            fields.insert(alias.to_owned(), copy);
+        }
+    }
+}
 
 /// Parses a 16-byte ID from a UUID, with or without hyphens.
 pub fn id(field: &str, text: &str) -> Result<u128, Problem> {

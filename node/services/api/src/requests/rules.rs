@@ -12,6 +12,7 @@ use crate::problem::Problem;
 /// Hold times, limits and quotas. Omitted fields get their default values.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
+#[schemars(transform = super::also_named("hold_lifetime_max_s", "hold_life_max_s"))]
 pub struct Rules {
     pub hold_ttl_s: u32,
     /// The maximum lifetime of a hold in seconds, including extensions. Responses call it `hold_life_max_s`, and

@@ -24,6 +24,8 @@ use crate::problem::Problem;
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "ArmQueue")]
+#[schemars(transform = super::also_named("pass_ttl_s", "pass_life_s"))]
+#[schemars(transform = super::also_named("max_active", "at_the_desk"))]
 pub struct EnableQueue {
     /// When visitors can start to join (RFC 3339). At `opens_at` the lobby closes and admission starts.
     pub lobby_at: String,
@@ -146,6 +148,7 @@ impl NewRoom {
 /// The settings that can change while visitors wait. A request replaces all of them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(transform = super::also_named("max_active", "at_the_desk"))]
 pub struct QueueSettings {
     /// Stops admitting visitors.
     pub paused: bool,
